@@ -7,7 +7,7 @@ import { lessonSteps } from '../src/common/course/lesson-steps.ts';
 import { isAppRun } from '../src/common/course/service-lab-info.ts';
 import type { LabInfo, SceneInfo } from '../src/common/protocol/catalogue.ts';
 import { mine } from '../src/common/protocol/client-ids.ts';
-import { appPage } from './app-run/page.ts';
+import { appPage, reportPage } from './app-run/page.ts';
 import { fixPage } from './lesson/fix.ts';
 import { ideaPage, recapPage } from './lesson/idea-and-recap.ts';
 import { languageNote } from './lesson/language.ts';
@@ -35,6 +35,7 @@ export function page(frame: Frame): TemplateResult {
 function labPage(frame: Frame): TemplateResult {
   const { view, model, practice } = frame;
   if (practice && !isStepMode(view)) return practicePage(frame, practice);
+  if (view.app?.report && !view.run) return reportPage(frame, view.app, view.app.report);
   if (model && isAppRun(model)) return appPage(frame, model);
   if (view.lab && isStepMode(view)) return stepPage(frame, view.lab);
   const scene = view.lab?.scenes.find((s) => s.id === view.scene);

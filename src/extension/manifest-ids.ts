@@ -74,6 +74,7 @@ export type InspectorCommand = keyof typeof inspectorCommands;
 
 export const appCommands = {
   breakMyService: 'distributedLab.breakMyService',
+  recordService: 'distributedLab.recordService',
   createServiceFile: 'distributedLab.createServiceFile',
   addServiceRequest: 'distributedLab.addServiceRequest',
   acceptInvariants: 'distributedLab.acceptInvariants',

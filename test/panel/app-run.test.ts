@@ -76,6 +76,28 @@ describe("a run of the user's service", () => {
     await assertReadable(panel);
   });
 
+  it('shows a report without a run, and keeps the focus when a worse finding arrives', async () => {
+    const panel = await open();
+    const { page } = panel;
+    const headline = text('The stock is wrong.', '库存不对。');
+    const found = (name: string) => ({ damage: 'amounts', scenarios: [name], headline, statements: [] }) as const;
+    const endpoints = [{ name: 'POST /orders', result: 'failed', reason: text('Finding 1.', '问题 1。') }];
+    const show = (...names: string[]) =>
+      panel.snapshot({
+        ...emptyView,
+        app: { ...report, report: { findings: names.map(found), endpoints, notes: [] } },
+      });
+    await show('two orders');
+    await page.locator('.finding button').focus();
+    await show('coupon', 'two orders');
+    await page.getByText('2 findings').waitFor();
+    await page.keyboard.press('Enter');
+    assert.deepEqual(await panel.posted(), [{ type: 'report', scenario: 'two orders' }]);
+    assert.deepEqual(await findingsOf(page), []);
+    await assertFits(panel, 'service-report');
+    await assertReadable(panel);
+  });
+
   it('offers every action from the keyboard', async () => {
     const panel = await open();
     const { page } = panel;

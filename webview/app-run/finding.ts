@@ -48,7 +48,7 @@ function statementItem(frame: Frame, statement: CitedStatement, index: number): 
     ${fullText ? toggle : nothing}${callStack(frame, statement)}</li>`;
 }
 
-function rowsTable(frame: Frame, { columns, values, total }: OffendingRows): TemplateResult {
+export function rowsTable(frame: Frame, { columns, values, total }: OffendingRows): TemplateResult {
   return html`<div class="evidence" tabindex="0" role="group" aria-label=${localize(frame, strings.rows)}><table>
       <thead><tr>${columns.map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
       <tbody>${values.map((row) => html`<tr>${row.map((value) => html`<td>${value ?? html`<i>NULL</i>`}</td>`)}</tr>`)}</tbody>

@@ -3,6 +3,7 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { staleLabel } from '../../src/common/course/exercise-results.ts';
 import { appTitle } from '../../src/common/course/service-lab-info.ts';
 import type { AppReport } from '../../src/common/protocol/app/panel-report.ts';
+import type { ServiceReport } from '../../src/common/protocol/app/service-report.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { searchResultKinds } from '../../src/common/verdicts/search-result-kinds.ts';
 import { describeTotals, failuresFirst } from '../../src/common/verdicts/three-results.ts';
@@ -14,25 +15,43 @@ import { run } from '../run-view.ts';
 import { phrase } from '../sequence/model/phrases.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { lessonLink, outcomeSign } from './finding.ts';
+import { serviceReport } from './report.ts';
 import { strings } from './strings.ts';
 
 export function appPage(frame: Frame, model: RunModel): TemplateResult {
-  const { t, act } = frame;
   const report = frame.view.app;
   const remarks = report ? remarkList(frame, report) : nothing;
   // The notes on a failure would push its diagram out of view.
   const hasFailed = model.verdict?.outcome === 'violated';
   const overall = report && !hasFailed ? searchVerdict(report) : undefined;
   const belowVerdict = [report && !overall ? summaryLine(frame, report) : nothing, hasFailed ? nothing : remarks];
-  return html`<header class="head app-head">
-      <h1><span class="dim">${localize(frame, appTitle)}</span>${report && html`<span class="dim separator" aria-hidden="true">›</span>${report.file}`}</h1>
-      <div class="scene-line"><h2 id="scene-title">${model.header.scene}</h2>
-        <vscode-button appearance="icon" title=${t.share} aria-label=${t.share} @click=${() => act.post({ type: 'share' })}>${icons.share}</vscode-button>
-        ${report && html`<vscode-button appearance="secondary" @click=${() => act.post({ type: 'search-service' })}>${localize(frame, strings.searchAgain)}</vscode-button>`}
-      </div>
-      ${report && scenarioList(frame, report)}
-    </header>
+  const back = localize(frame, strings.backToReport);
+  const navigation = report?.report
+    ? link(`‹ ${back}`, back, () => frame.act.post({ type: 'report' }), 'back-to-report')
+    : report && scenarioList(frame, report);
+  return html`${header(frame, model.header.scene, navigation)}
     ${run(frame, model, hasFailed ? remarks : nothing, overall, belowVerdict)} ${tooltip(frame)}`;
+}
+
+/** The page of a recorded service file. Its findings and scenarios open their runs. */
+export function reportPage(frame: Frame, app: AppReport, report: ServiceReport): TemplateResult {
+  const status = app.isRunning ? strings.running : app.stale.searches ? staleLabel : undefined;
+  return html`${header(frame, localize(frame, strings.report), html`<p class="dim" role="status">${status && localize(frame, status)}</p>`)}
+    ${serviceReport(frame, report)}
+    <details><summary>${localize(frame, strings.scenarios)}</summary>${scenarioList(frame, app)}</details>`;
+}
+
+function header(frame: Frame, title: string, below: unknown): TemplateResult {
+  const { t, act, model } = frame;
+  const { app } = frame.view;
+  return html`<header class="head app-head">
+      <h1><span class="dim">${localize(frame, appTitle)}</span>${app && html`<span class="dim separator" aria-hidden="true">›</span>${app.file}`}</h1>
+      <div class="scene-line"><h2 id="scene-title">${title}</h2>
+        ${model || app?.searches.length ? html`<vscode-button appearance="icon" title=${t.share} aria-label=${t.share} @click=${() => act.post({ type: 'share' })}>${icons.share}</vscode-button>` : nothing}
+        ${app && html`<vscode-button appearance="secondary" @click=${() => act.post({ type: 'search-service' })}>${localize(frame, strings.searchAgain)}</vscode-button>`}
+      </div>
+      ${below}
+    </header>`;
 }
 
 /** A search that found no failure has its own verdict, because one passing run says nothing about the others. */
@@ -54,7 +73,7 @@ function scenarioList(frame: Frame, report: AppReport): TemplateResult | typeof 
       index,
       { scenario, outcome },
     ]) => html`<button class=${stale.searches ? 'stale' : outcome} aria-current=${index === selected}
-      ?disabled=${!searches[index]} @click=${() => frame.act.post({ type: 'scenario', index })}>
+      ?disabled=${!searches[index]} @click=${() => frame.act.post(report.report ? { type: 'report', scenario } : { type: 'scenario', index })}>
       ${outcomeSign(frame, outcome)}${scenario}${searches[index] ? '' : ` · ${localize(frame, strings.untested)}`}${outcome === 'unconfirmed' ? ` · ${localize(frame, strings.unconfirmed)}` : ''}</button>`,
   );
   return html`<nav class="scenarios" aria-label=${localize(frame, strings.scenarios)}>

@@ -3,6 +3,14 @@ import { type Text, text } from '../../src/common/text/text.ts';
 
 export const strings = {
   scenarios: text('Scenarios', '场景'),
+  report: text('Report', '报告'),
+  backToReport: text('Back to the report', '返回报告'),
+  running: text('The search is running. Results appear as they arrive.', '搜索仍在进行，结果会陆续显示。'),
+  findings: text('Findings', '问题'),
+  endpoints: text('Endpoints', '接口'),
+  notes: text('Notes', '说明'),
+  openRun: text('Open the run', '查看这次运行'),
+  inScenarios: (names: readonly string[]): Text => text(`Scenarios: ${names.join('; ')}`, `场景：${names.join('；')}`),
   untested: text('not tested', '未测试'),
   unconfirmed: text('unconfirmed', '未确认'),
   searchAgain: text('Search again', '重新搜索'),

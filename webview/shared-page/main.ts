@@ -57,7 +57,7 @@ const post = (message: FromPanel): void => {
 // Do not persist any state, so that the page looks the same every time it is opened.
 const folds = new Folds({ getState: () => undefined, setState: () => {} });
 const setLanguage = (language: View['scene']): void => app.receive({ type: 'hello', language: languageOf(language) });
-const app = new App(root, (frame) => sharedPage(frame, code, setLanguage), post, folds);
+const app = new App(root, (frame) => sharedPage(frame, code, setLanguage, shared.report), post, folds);
 setLanguage(navigator.language);
 app.receive({
   type: 'view',

@@ -3,7 +3,9 @@
 import { html, type TemplateResult } from 'lit';
 import { isAppRun } from '../../src/common/course/service-lab-info.ts';
 import { trackTitles } from '../../src/common/course/tracks.ts';
+import type { ServiceReport } from '../../src/common/protocol/app/service-report.ts';
 import type { Language } from '../../src/common/text/text.ts';
+import { serviceReport } from '../app-run/report.ts';
 import { statusLine } from '../parts/header.ts';
 import { prose } from '../parts/scene.ts';
 import { tooltip } from '../parts/tooltip.ts';
@@ -20,7 +22,12 @@ import { languageChoice } from './theme-and-language.ts';
  */
 const beside = { from: 980, code: 500 } as const;
 
-export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language: Language) => void): TemplateResult {
+export function sharedPage(
+  whole: Frame,
+  code: CodePane,
+  setLanguage: (language: Language) => void,
+  report?: ServiceReport,
+): TemplateResult {
   const isWide = whole.width >= beside.from;
   const frame = { ...whole, isShared: true, width: whole.width - (isWide ? beside.code : 0) };
   const { view, model, language } = frame;
@@ -38,6 +45,7 @@ export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language:
         <h1><span class="dim">${isAppRun(model) ? 'Distributed Lab' : localize(frame, trackTitles[view.lab.track])}</span><span class="dim separator" aria-hidden="true">›</span>${localize(frame, view.lab.title)}</h1>
         ${languageChoice(language, setLanguage)}
       </header>
+      ${report && serviceReport(frame, report)}
       <h2>${localize(frame, scene.title)} ${isAppRun(model) ? '' : html`<span class="dim">· ${clientTitle(frame, model)}</span>`}</h2>
       ${prose(frame, scene, !view.step)}
       ${view.step ? [schedule(frame, model, view.step), codeBelow] : run(frame, model, codeBelow)}

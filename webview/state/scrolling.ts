@@ -24,7 +24,10 @@ export class Scrolling {
     ].join();
     const isSameStep = step === this.#step;
     if (!isSameStep) {
-      if (this.#step !== undefined && root.querySelector('.action-bar')) scrollTo(0, 0);
+      if (this.#step !== undefined && (view.app?.report || root.querySelector('.action-bar'))) scrollTo(0, 0);
+      // The control that switched between the report and a run is gone.
+      if (this.#step !== undefined && view.app?.report && document.hasFocus())
+        root.querySelector<HTMLElement>('.back-to-report, .finding button')?.focus({ preventScroll: true });
       this.#step = step;
       this.#shown = undefined;
     }

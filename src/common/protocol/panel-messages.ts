@@ -67,13 +67,15 @@ export const fromPanel = v.variant('type', [
   v.object({ type: v.literal('interview'), request: interviewRequest }),
   /** Runs an action of the practice page. */
   v.object({ type: v.literal('practice'), action: name }),
-  /** Opens the incident that ends the core path. */
+  /** Opens the incident that follows the core path's labs. */
   v.object({ type: v.literal('incident') }),
   v.object({ type: v.literal('step-mode'), request: stepRequest }),
   /** Opens the lab that teaches the fix for a problem in the user's service. */
   v.object({ type: v.literal('lesson'), lesson }),
   /** Shows another scenario from the last search of the user's service. */
   v.object({ type: v.literal('scenario'), index: v.pipe(v.number(), v.integer(), v.minValue(0)) }),
+  /** Shows the report on the displayed service file, or the run of one of its scenarios. */
+  v.object({ type: v.literal('report'), scenario: v.optional(v.string()) }),
   /** Runs Break My Service again on the displayed service file. */
   v.object({ type: v.literal('search-service') }),
   /** Opens the clients' code at a line. */

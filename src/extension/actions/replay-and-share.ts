@@ -103,6 +103,7 @@ export async function shareRun({ catalogue, session, process, panel, dist }: Hos
   await sharePage(await inEditorPaths(history, localFolders()), page.fsPath, {
     lab: labOf(history.header, await catalogue()),
     step,
+    report: panel.replayed?.view.app?.report,
     mine: mine ?? undefined,
     isOwn: (path) => path === mine || vscode.workspace.getWorkspaceFolder(vscode.Uri.file(path)) !== undefined,
     maskable: async (words) =>

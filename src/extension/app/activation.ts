@@ -13,12 +13,19 @@ export class LazyAppTesting {
   readonly #host: Host;
   readonly #inspector: LazyInspector;
   readonly #saved: SavedSearches;
+  readonly #extension: vscode.Uri;
   #controller: AppController | undefined;
 
-  constructor(host: Host, inspector: LazyInspector, saved: SavedSearches, { subscriptions }: vscode.ExtensionContext) {
+  constructor(
+    host: Host,
+    inspector: LazyInspector,
+    saved: SavedSearches,
+    { subscriptions, extensionUri }: vscode.ExtensionContext,
+  ) {
     this.#host = host;
     this.#inspector = inspector;
     this.#saved = saved;
+    this.#extension = extensionUri;
     const check = (document: vscode.TextDocument): void => {
       if (!this.#controller && isServiceFile(document.uri.path, () => document.getText())) void this.#use(() => {});
     };
@@ -56,7 +63,12 @@ export class LazyAppTesting {
   #use(action: (controller: AppController) => unknown): Promise<void> {
     return showingErrors(this.#host.log, async () => {
       const { AppController } = await import('./controller.ts');
-      this.#controller ??= new AppController(this.#host, () => this.#inspector.sandboxEnvironment(), this.#saved);
+      this.#controller ??= new AppController(
+        this.#host,
+        () => this.#inspector.sandboxEnvironment(),
+        this.#saved,
+        this.#extension,
+      );
       await this.#controller.restored;
       await action(this.#controller);
     });

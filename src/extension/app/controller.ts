@@ -5,17 +5,19 @@ import { type App, readApp } from '../../break-my-service/setup/service-file/rea
 import { appTitle } from '../../common/course/service-lab-info.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { AppJob, JobResult } from '../../common/protocol/app/process-messages.ts';
+import type { RecordingState } from '../../common/protocol/app/recording.ts';
 import { isUnconfirmed } from '../../common/protocol/app/results.ts';
 import { lesson } from '../../common/protocol/lesson.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { type ErrorReport, reportOf } from '../../common/text/errors.ts';
-import { searchesOf } from '../../common/verdicts/service-searches.ts';
+import { text } from '../../common/text/text.ts';
 import type { Host } from '../actions/host.ts';
 import { openLesson } from '../actions/lab-actions.ts';
 import { saveAllFiles } from '../editor/save-documents.ts';
 import type { AppCommand } from '../manifest-ids.ts';
 import type { IncidentContext } from '../practice/incident-page.ts';
 import { Incidents } from '../practice/incidents.ts';
+import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
@@ -24,14 +26,18 @@ import { EditTracker } from './edit-tracker.ts';
 import { showAppError } from './errors.ts';
 import { ServiceFileDiagnostics } from './file-diagnostics.ts';
 import { registerLenses } from './lenses.ts';
-import { addSampleService, addServiceRequest, createServiceFile } from './new-files.ts';
+import { addSampleService, addSampleToRecord, addServiceRequest, createServiceFile } from './new-files.ts';
+import { RecordingPanel } from './recording-panel.ts';
 import { RegressionTests } from './regression-tests.ts';
 import { AppResults, type SavedSearches } from './results.ts';
 import { AppRunner } from './runner.ts';
-import { chooseScenarios, chooseServiceFile, type ServiceFile, targetOf } from './service-files.ts';
+import { recordedSample } from './samples.ts';
+import { resultsOf } from './search-results.ts';
+import { chooseScenarios, chooseServiceFile, recordTitle, type ServiceFile, targetOf } from './service-files.ts';
 import { TestedCode } from './tested-code.ts';
 
 const caseLink = v.object({ place: v.number(), index: v.number() });
+const sampleTarget = v.object({ isSample: v.literal(true) });
 
 export class AppController {
   readonly tests: RegressionTests;
@@ -42,9 +48,12 @@ export class AppController {
   readonly #incidents: Incidents;
   readonly #results: AppResults;
   readonly #disposables: vscode.Disposable;
+  readonly #extension: vscode.Uri;
+  #recording: RecordingPanel | undefined;
   #isSearching = false;
 
-  constructor(host: Host, sandbox: IncidentContext['sandbox'], saved: SavedSearches) {
+  constructor(host: Host, sandbox: IncidentContext['sandbox'], saved: SavedSearches, extension: vscode.Uri) {
+    this.#extension = extension;
     this.#host = host;
     this.#runner = new AppRunner(host);
     this.#incidents = new Incidents({ host, runner: this.#runner, sandbox });
@@ -69,6 +78,8 @@ export class AppController {
         const service = await chooseServiceFile(target);
         return service && this.#search(service, target.scenario);
       }
+      case 'recordService':
+        return this.#record(argument);
       case 'createServiceFile':
         return createServiceFile();
       case 'addServiceRequest':
@@ -97,25 +108,50 @@ export class AppController {
     const { displayed } = this.#results;
     if (!displayed) return;
     if (message.type === 'scenario') await this.#results.showSearch(displayed, message.index);
+    if (message.type === 'report') await this.#results.showReport(displayed, message.scenario);
     if (message.type !== 'search-service') return;
     await saveAllFiles();
     await this.#search(displayed);
   }
 
-  async #search(service: ServiceFile, wanted?: string): Promise<void> {
+  /** While a recording runs, the command shows it. */
+  async #record(argument: unknown): Promise<void> {
+    if (this.#recording?.isRecording) return this.#recording.show();
+    await this.#runner.prepare();
+    const isSample = v.is(sampleTarget, argument);
+    const service = await (isSample ? addSampleToRecord(this.#host.dist) : chooseServiceFile(targetOf(argument)));
+    if (!service) return;
+    const finish = async (): Promise<void> => {
+      // The scenarios are about to be written to the service file.
+      await saveAllFiles();
+      this.#recording?.dispose();
+      await this.#runner.endRecording();
+    };
+    const task = isSample ? recordedSample.task : undefined;
+    await this.#exclusively(service, async (app) => {
+      const recording = new RecordingPanel(this.#extension, () => showingErrors(this.#host.log, finish), task);
+      this.#recording = recording;
+      await this.#searchAndShow(service, app, recording).finally(() => recording.dispose());
+    });
+  }
+
+  #search(service: ServiceFile, wanted?: string): Promise<void> {
+    return this.#exclusively(service, async (app) => {
+      const scenarios = await chooseScenarios(app, wanted);
+      if (!scenarios) return;
+      await this.#runner.prepare();
+      await this.#searchAndShow(service, app, scenarios);
+    });
+  }
+
+  async #exclusively(service: ServiceFile, search: (app: App) => Promise<void>): Promise<void> {
     if (this.#isSearching)
       return void vscode.window.showInformationMessage(
         localize('Break My Service is already running.', '“攻破我的服务”已在运行。'),
       );
     this.#isSearching = true;
     try {
-      const app = await readApp(service.root, service.file);
-      const scenarios = await chooseScenarios(app, wanted);
-      if (!scenarios) return;
-      await this.#runner.prepare();
-      const jobs = await this.#searchAndShow(service, app, scenarios);
-      await this.tests.refresh();
-      await this.#showErrors(service, jobs);
+      await search(await readApp(service.root, service.file));
     } catch (error) {
       await this.#showError(service, reportOf(error));
     } finally {
@@ -123,22 +159,29 @@ export class AppController {
     }
   }
 
-  /** Shows the results as they arrive. The last one waits for the end of the session. */
-  async #searchAndShow(service: ServiceFile, app: App, scenarios: string[]): Promise<JobResult[]> {
+  /** Shows the results as they arrive. Without a report, the last one waits for the end of the session. */
+  async #searchAndShow(service: ServiceFile, app: App, source: string[] | RecordingPanel): Promise<void> {
     this.#results.markStale(service);
     const code = new TestedCode(app);
     const edits = new EditTracker();
     const enqueue = serialQueue();
+    const chosen = Array.isArray(source) ? source : undefined;
+    let [shownJobs, hasReport] = [0, false];
     const show = (jobs: readonly JobResult[], isOver: boolean): Promise<void> =>
       enqueue(async () => {
-        const searches = searchesOf(scenarios, jobs, isOver);
-        const final = searches.filter((one) => !one.awaitsCrashes && !isUnconfirmed(one));
-        if (searches.length === 0 || (!isOver && final.length === scenarios.length)) return;
+        // One update covers all the results that arrived during the previous one.
+        if (jobs.length === shownJobs && !isOver) return;
+        shownJobs = jobs.length;
         // The search may have written proposals to the file, which moves its scenarios.
         const current = await readApp(service.root, service.file).catch(() => app);
+        const results = resultsOf(current, chosen, jobs, isOver);
+        if (!results) return;
+        hasReport = results.reported !== undefined;
+        const final = results.searches.filter((one) => !one.awaitsCrashes && !isUnconfirmed(one));
+        if (!isOver && !hasReport && final.length === results.scenarios.length) return;
         if (edits.lastEdited?.fsPath !== app.path) edits.changedFiles.delete(app.path);
         await this.#results.setSearches(
-          { root: service.root, file: service.file, scenarios, searches, code },
+          { root: service.root, file: service.file, ...results, code },
           current,
           edits,
           isOver,
@@ -147,12 +190,19 @@ export class AppController {
     try {
       const jobs = await this.#runJobs(
         service,
-        scenarios.map((scenario) => ({ kind: 'search', scenario, showsUnconfirmed: true })),
+        Array.isArray(source)
+          ? source.map((scenario) => ({ kind: 'search', scenario, showsUnconfirmed: true }))
+          : source,
         code,
         (soFar) => void showingErrors(this.#host.log, () => show(soFar, false)),
       );
       await show(jobs, true);
-      return jobs;
+      await this.tests.refresh();
+      if (!chosen && hasReport) await this.#host.learning.change((all) => ({ ...all, hasRecorded: true }));
+      await this.#showErrors(
+        service,
+        jobs.filter((job) => !(hasReport && 'scenario' in job)),
+      );
     } finally {
       edits.dispose();
     }
@@ -171,7 +221,7 @@ export class AppController {
   /** Returns the results of the jobs that finished, followed by any error that ended the session. */
   async #runJobs(
     service: ServiceFile,
-    jobs: AppJob[],
+    jobs: AppJob[] | RecordingPanel,
     code: TestedCode,
     changed?: (soFar: JobResult[]) => void,
   ): Promise<JobResult[]> {
@@ -180,11 +230,18 @@ export class AppController {
       results.push(job);
       changed?.(results);
     };
-    await withProgress(localize(appTitle), vscode.ProgressLocation.Notification, (options) =>
-      this.#runner
-        .run(service, jobs, { ...options, finished, code })
-        .catch((error: unknown) => results.push({ kind: 'error', error: reportOf(error) })),
-    );
+    const [planned, recording] = Array.isArray(jobs) ? [jobs] : (['record', jobs] as const);
+    const run = (options: LabRequestOptions): Promise<unknown> => {
+      const recorded = (state: RecordingState): void => {
+        options.progress?.(text('Recording. Finish in the Inspector.', '正在录制，请在检查器中结束。'), undefined);
+        void recording?.update(state);
+      };
+      return this.#runner
+        .run(service, planned, { ...options, finished, code, recorded })
+        .catch((error: unknown) => results.push({ kind: 'error', error: reportOf(error) }));
+    };
+    const title = localize(recording ? recordTitle : appTitle);
+    await withProgress(title, vscode.ProgressLocation.Notification, run, recording?.signal);
     return results;
   }
 

@@ -11,5 +11,8 @@ export const serviceFileGlobs: readonly string[] = [`**/${folderName}/app.json`,
  * @param path a path with '/' as the separator
  */
 export function isServiceFile(path: string, content: () => string): boolean {
-  return path.endsWith(`/${folderName}/app.json`) || (path.endsWith('.app.json') && /"scenarios"\s*:/.test(content()));
+  return (
+    path.endsWith(`/${folderName}/app.json`) ||
+    (path.endsWith('.app.json') && /"(?:start|scenarios)"\s*:/.test(content()))
+  );
 }

@@ -9,7 +9,7 @@ import { type AppCommand, appCommands } from '../manifest-ids.ts';
 import { onLanguageChange } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { serviceFileGlobs } from './file-names.ts';
-import type { Target } from './service-files.ts';
+import { recordTitle, type Target } from './service-files.ts';
 
 export function registerLenses(): vscode.Disposable {
   return vscode.languages.registerCodeLensProvider(
@@ -39,6 +39,7 @@ function lensesOf(document: vscode.TextDocument): vscode.CodeLens[] {
   };
   for (const { path, label } of guessesOf(app.config))
     add(path, text('Accept this guessed reply', '接受这个猜测的响应'), 'acceptInvariants', { name: label });
+  add(['scenarios'], recordTitle, 'recordService');
   add(['scenarios'], text('Add a request from curl or .http', '从 curl 或 .http 添加请求'), 'addServiceRequest');
   for (const [scenario, fields] of Object.entries(app.config.scenarios)) {
     const at = ['scenarios', scenario];

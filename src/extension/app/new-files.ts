@@ -19,8 +19,15 @@ import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { localize, offerCommand, withoutLinks } from '../ui/notifications.ts';
 import { chooseHttpRequest, chooseRequest, isHttpFile } from './choose-request.ts';
-import { copySample, sampleProgram, sampleServices } from './samples.ts';
-import { findServiceFiles, noServiceFolder, serviceFileAt, type Target } from './service-files.ts';
+import { copySample, recordedSample, sampleProgram, sampleServices } from './samples.ts';
+import {
+  findServiceFiles,
+  noServiceFolder,
+  recordTitle,
+  type ServiceFile,
+  serviceFileAt,
+  type Target,
+} from './service-files.ts';
 
 type Destination = Parameters<typeof addScenario>[0];
 
@@ -32,8 +39,17 @@ export async function createServiceFile(): Promise<void> {
   await show(file);
   const name = vscode.workspace.asRelativePath(file);
   const outcome = created ? text(`Created ${name}.`, `已创建 ${name}。`) : unchanged(name);
-  const next = text('Next, add a request to test.', '接下来请添加要测试的请求。');
-  offer([outcome, ...summaryOf(notes), next], text('Add a Request…', '添加请求…'), 'addServiceRequest', { path: file });
+  const next = text(
+    'Next, record your use of the service, or add a request to test.',
+    '接下来请录制你对服务的使用，或添加要测试的请求。',
+  );
+  const buttons = [
+    { title: localize(recordTitle), command: appCommands.recordService },
+    { title: localize('Add a Request…', '添加请求…'), command: appCommands.addServiceRequest },
+  ];
+  void vscode.window
+    .showInformationMessage(messageOf([outcome, ...summaryOf(notes), next]), ...buttons)
+    .then((chosen) => chosen && vscode.commands.executeCommand(chosen.command, { path: file }));
 }
 
 /** @param target may name the `.http` file to read, or the service file to change */
@@ -76,6 +92,14 @@ export async function addSampleService(dist: string, wanted: unknown): Promise<v
   const path = join(root, folder, 'buggy.app.json');
   const outcome = await addSample(dist, folder, root, path);
   offer([outcome, setup], text('Find Its Bugs', '查找其中的缺陷'), 'breakMyService', { path });
+}
+
+export async function addSampleToRecord(dist: string): Promise<ServiceFile | undefined> {
+  const root = await chooseSampleFolder();
+  if (!root) return undefined;
+  const path = join(root, recordedSample.folder, recordedSample.file);
+  await addSample(dist, recordedSample.folder, root, path);
+  return serviceFileAt(vscode.Uri.file(path));
 }
 
 export async function addSampleProgram(dist: string): Promise<void> {

@@ -10,6 +10,7 @@ import type { JobResult } from '../../common/protocol/app/process-messages.ts';
 import type { AppReplayResult } from '../../common/protocol/app/results.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
 import { cancelledError, type ErrorReport } from '../../common/text/errors.ts';
+import { knownLabel } from '../../common/verdicts/finding-text.ts';
 import { localFolders } from '../settings/current-settings.ts';
 import { outputOf, regressionOutcome, undecided } from '../test-explorer/test-outcome.ts';
 import { displayLanguage, onLanguageChange } from '../ui/display-language.ts';
@@ -74,7 +75,9 @@ export class RegressionTests implements vscode.Disposable {
     try {
       const test = await readTest(root, file);
       item.label = `${test.scenario}: ${test.invariant} · ${localize(test.description)}`;
-      item.description = vscode.workspace.asRelativePath(resolve(root, test.app));
+      // A skipped test has no message of its own.
+      const known = test.knownFailure ? `${localize(knownLabel)} · ` : '';
+      item.description = `${known}${vscode.workspace.asRelativePath(resolve(root, test.app))}`;
       item.error = undefined;
       return { item, root, file: test.app, test };
     } catch (thrown) {
@@ -111,7 +114,9 @@ export class RegressionTests implements vscode.Disposable {
         await this.#results.setTestResult(one, one.item.id, one.result, one.code);
         one.code.onStale(() => this.#controller.invalidateTestResults(one.item));
       }
-      const shown = replayed.find(({ result }) => result.verdict.outcome === 'violated' || replayed.length === 1);
+      const shown = replayed.find(
+        ({ result }) => (result.verdict.outcome === 'violated' && !result.isKnown) || replayed.length === 1,
+      );
       if (shown && !abort.signal.aborted)
         await this.#results.showReplay(shown, shown.result, shown.code, shown.item.id);
     } finally {
@@ -163,5 +168,6 @@ function reportResult(run: vscode.TestRun, item: vscode.TestItem, result: AppRep
   const message = new vscode.TestMessage(localize(outcome.message));
   if (line) message.location = new vscode.Location(vscode.Uri.file(line.file), new vscode.Position(line.line - 1, 0));
   if (state === 'passed') run.passed(item, result.ms);
+  else if (state === 'skipped') run.skipped(item);
   else run[state](item, message, result.ms);
 }

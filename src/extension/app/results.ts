@@ -3,7 +3,6 @@ import { resolve } from 'node:path';
 import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { type App, readApp } from '../../break-my-service/setup/service-file/read.ts';
-import { storedName } from '../../break-my-service/setup/service-file/scenario-names.ts';
 import { appLabInfo } from '../../common/course/service-lab-info.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
 import { readHistory } from '../../common/history/read.ts';
@@ -13,15 +12,16 @@ import {
   type AppReplayResult,
   type AppSearchResult,
   type AppWarning,
-  appSearchResult,
   isUnconfirmed,
 } from '../../common/protocol/app/results.ts';
+import type { ServiceReport } from '../../common/protocol/app/service-report.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
-import { emptyView } from '../../common/protocol/panel-state.ts';
-import { text } from '../../common/text/text.ts';
+import { emptyView, type View } from '../../common/protocol/panel-state.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { reviewNotice } from '../../common/verdicts/finding-text.ts';
 import { searchResultKinds } from '../../common/verdicts/search-result-kinds.ts';
+import { reportTotals } from '../../common/verdicts/service-report.ts';
 import { outcomeOf, summaryOf } from '../../common/verdicts/service-searches.ts';
 import { failuresFirst } from '../../common/verdicts/three-results.ts';
 import type { Host } from '../actions/host.ts';
@@ -34,20 +34,13 @@ import { appCommands, contexts } from '../manifest-ids.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
 import { localize, withoutLinks } from '../ui/notifications.ts';
 import type { EditTracker } from './edit-tracker.ts';
+import { reportOn, type SavedSearch, savedSearch, withStoredNames } from './search-results.ts';
 import type { ServiceFile } from './service-files.ts';
 import { hasChanged, type TestedCode } from './tested-code.ts';
 
-const savedSearch = v.object({
-  root: v.string(),
-  file: v.string(),
-  /** The scenarios that were requested. Those that got an error or never ran are missing from `searches`. */
-  scenarios: v.array(v.string()),
-  searches: v.array(appSearchResult),
-  time: v.number(),
-});
 export type SavedSearches = SavedResults<unknown>;
 /** The last search of a service file. One from an earlier window has no `code`, and is stale. */
-type LastSearch = v.InferOutput<typeof savedSearch> & { readonly code?: TestedCode };
+type LastSearch = SavedSearch & { readonly code?: TestedCode; readonly isRunning?: boolean };
 /** The problems of a scenario, with the paths of its service file and its regression test. */
 type Finding = { service: string; test: string | undefined; problems: readonly LineProblem[] };
 type Details = Pick<AppReport, 'selected' | 'summary' | 'warnings' | 'notes' | 'test'>;
@@ -94,17 +87,17 @@ export class AppResults implements vscode.Disposable {
     this.#searches.get(pathOf(service))?.code?.markStale();
   }
 
-  /** Replaces a service file's results, and shows the first failure. Its source line opens only when the session is over. */
+  /** Replaces a service file's results, and shows the report or the first failure, whose line opens only at the end. */
   async setSearches(result: Omit<LastSearch, 'time'>, app: App, edits: EditTracker, isOver: boolean): Promise<void> {
-    const last = { ...result, time: Date.now() };
+    const last = { ...result, time: Date.now(), isRunning: !isOver };
+    const isFirst = this.#searches.get(pathOf(last))?.code !== last.code;
     await this.#add(last, app, (file) => edits.changedFiles.has(file));
-    if (!isOver) return this.showSearch(last, undefined, false);
-    const services = [...this.#searches.values()].map(({ code: _, scenarios, searches, ...rest }) => ({
-      ...rest,
-      scenarios: scenarios.map(storedName),
-      searches: searches.map((search) => ({ ...search, scenario: storedName(search.scenario) })),
-    }));
+    if (last.reported) await (isFirst ? this.showReport(last) : this.#updateReport(last));
+    if (!isOver) return last.reported ? undefined : this.showSearch(last, undefined, false);
+    const services = [...this.#searches.values()].map(withStoredNames);
     await this.#saved.write({ services }).catch((error) => this.#host.log.error(error));
+    const report = reportOn(last);
+    if (report) return announceReport(app, report);
     const { lastEdited } = edits;
     if (lastEdited)
       this.#host.log.info(`Keeping the current editor, because ${lastEdited.fsPath} was edited during the search.`);
@@ -126,9 +119,13 @@ export class AppResults implements vscode.Disposable {
       places,
       ...searches.map(({ search }) => (search.found ? search.verdict.line : undefined)),
     );
+    const noted = new Set<string>();
+    const isNew = (note: Text): boolean => noted.size < noted.add(JSON.stringify(note)).size;
     const findings = searches.map(({ scenario, search, warnings, notes, test }) => {
       const line = scenarioLine(app, scenario);
-      const listed = notes.map((message) => ({ line, message, severity: vscode.DiagnosticSeverity.Information }));
+      const listed = notes
+        .filter(isNew)
+        .map((message) => ({ line, message, severity: vscode.DiagnosticSeverity.Information }));
       const problems = [...problemsOf(search.found ? search.verdict : undefined, warnings, line), ...listed];
       return { service, test, problems: problems.filter((problem) => !hasMoved(problem.line.file)) };
     });
@@ -164,16 +161,23 @@ export class AppResults implements vscode.Disposable {
     if (this.#last) await this.showSearch(this.#last);
   }
 
-  /** Shows a scenario of a service file's last search: by default, the first one with the worst outcome. */
+  /** Shows a service file's report, or the run of one of its scenarios. */
+  showReport(service: ServiceFile, scenario?: string): Promise<void> {
+    const index = this.#searches.get(pathOf(service))?.searches.findIndex((one) => one.scenario === scenario);
+    return this.showSearch(service, index);
+  }
+
+  /** Shows a scenario of a service file's last search: by default, the report or the first one with the worst outcome. */
   async showSearch(service: ServiceFile, index?: number, revealsLine = true): Promise<void> {
     const last = this.#searches.get(pathOf(service));
     const { search } = (last && (await this.#load(last, index))) ?? {};
     if (search?.found && search.verdict.line && revealsLine) await this.#reveal(search.verdict.line);
-    if (search) await this.#openPanel(service);
+    if (search || last?.reported) await this.#openPanel(service);
   }
 
   async #load(last: LastSearch, index?: number): Promise<AppSearchResult | undefined> {
     const { searches, code } = last;
+    if (last.reported && !searches[index ?? -1]) return void this.#setReport(last);
     const findingsFirst = searches.toSorted((a, b) => Number(b.search.found) - Number(a.search.found));
     const result = searches[index ?? -1] ?? failuresFirst(findingsFirst, (one) => searchResultKinds[outcomeOf(one)])[0];
     if (!result) return undefined;
@@ -199,23 +203,53 @@ export class AppResults implements vscode.Disposable {
     await viewer.revealLine(line).catch((error: unknown) => log.warn(`Could not open ${line.file}:`, error));
   }
 
-  async #setRun({ root, file }: ServiceFile, history: string, details: Details, code?: TestedCode): Promise<void> {
-    const { header, events } = await inEditorPaths((await readHistory(history)).history, [root]);
+  async #setRun(service: ServiceFile, history: string, details: Details, code?: TestedCode): Promise<void> {
+    const { header, events } = await inEditorPaths((await readHistory(history)).history, [service.root]);
     const { scene, client } = header;
     const view = { ...emptyView, lab: appLabInfo(header), scene, client, run: { header, events: [...events] } };
+    this.#display(service, history, view, details, code);
+    await setLatestHistory(this.#host, history);
+  }
+
+  /** The report needs no run. Its shared page shows that of the worst finding. */
+  #setReport(last: LastSearch): void {
+    const worst = reportOn(last)?.findings[0]?.scenarios[0];
+    const { history = '' } = last.searches.find(({ scenario }) => scenario === worst) ?? last.searches[0] ?? {};
+    this.#display(last, history, emptyView, { summary: text('', ''), warnings: [], notes: [] }, last.code);
+  }
+
+  /** Leaves the panel alone if it shows something else. A run is not sent again, which would reset its selection. */
+  #updateReport(last: LastSearch): void {
+    const { app, run } = this.#host.panel.replayed?.view ?? {};
+    if (!app || !this.displayed || pathOf(this.displayed) !== pathOf(last)) return;
+    if (run) app.report = reportOn(last);
+    else this.#setReport(last);
+  }
+
+  #display({ root, file }: ServiceFile, history: string, view: View, details: Details, code?: TestedCode): void {
     const last = this.#searches.get(pathOf({ root, file }));
     const searches = last?.searches.map((result) => ({ scenario: result.scenario, outcome: outcomeOf(result) })) ?? [];
     const untested = last?.scenarios.filter((name) => !searches.some(({ scenario }) => scenario === name)) ?? [];
-    const { panel } = this.#host;
-    const draw = (): void => {
-      const stale = { run: code?.isStale ?? true, searches: last?.code?.isStale ?? true };
-      panel.replay(history, { ...view, app: { ...details, file, searches, untested, stale } });
+    const stale = { run: code?.isStale ?? true, searches: last?.code?.isStale ?? true };
+    const app = {
+      ...details,
+      file,
+      searches,
+      untested,
+      stale,
+      report: last && reportOn(last),
+      isRunning: last?.isRunning,
     };
+    const { panel } = this.#host;
     this.displayed = { root, file };
-    draw();
+    panel.replay(history, { ...view, app });
     for (const one of new Set([code, last?.code]))
-      if (one?.isStale === false) one.onStale(() => panel.replayed?.view.run === view.run && draw());
-    await setLatestHistory(this.#host, history);
+      if (one?.isStale === false)
+        one.onStale(() => {
+          if (panel.replayed?.view.app !== app) return;
+          Object.assign(stale, { run: code?.isStale ?? true, searches: last?.code?.isStale ?? true });
+          panel.replay(history, { ...view, app });
+        });
   }
 
   async #openPanel(service: ServiceFile): Promise<void> {
@@ -242,6 +276,16 @@ function announceDifferences({ path }: App, searches: readonly AppSearchResult[]
   void vscode.window.showWarningMessage(withoutLinks(localize(message)), review).then((chosen) => {
     if (chosen) void vscode.commands.executeCommand(appCommands.acceptInvariants, { path });
   });
+}
+
+/** A long search may end while the user is elsewhere. */
+function announceReport({ path }: App, report: ServiceReport): void {
+  const show = { title: localize('Show Report', '显示报告'), command: appCommands.showServiceResult };
+  const review = { title: localize('Review Invariants', '审阅不变量'), command: appCommands.acceptInvariants };
+  const buttons = report.findings.some(({ proposed }) => proposed) ? [show, review] : [show];
+  void vscode.window
+    .showInformationMessage(localize(reportTotals(report)), ...buttons)
+    .then((chosen) => chosen && vscode.commands.executeCommand(chosen.command, { path }));
 }
 
 function scenarioLine({ path, json }: App, scenario: string): SourceLine {

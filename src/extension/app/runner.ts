@@ -7,15 +7,16 @@ import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import {
-  type AppJob,
   type AppProcessRequest,
   type AppQuestion,
+  type AppRunRequest,
   appProcessMessage,
   type JobFinished,
   type JobResult,
   jobResult,
   type RecordingChanged,
 } from '../../common/protocol/app/process-messages.ts';
+import type { RecordingState } from '../../common/protocol/app/recording.ts';
 import { cancelledError, reportOf } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import type { Host } from '../actions/host.ts';
@@ -36,6 +37,7 @@ interface SessionOptions extends RequestOptions {
   /** Called with each result. Replays finish in order, and a search can have a partial result before its last. */
   readonly finished: (job: JobResult) => void;
   readonly code?: TestedCode;
+  readonly recorded?: (state: RecordingState) => void;
 }
 
 export class AppRunner {
@@ -56,16 +58,16 @@ export class AppRunner {
   }
 
   /** Resolves when the service and its servers have stopped. Call {@link prepare} first. */
-  run({ root, file }: ServiceFile, jobs: AppJob[], options: SessionOptions): Promise<void> {
+  run({ root, file }: ServiceFile, jobs: AppRunRequest['jobs'], options: SessionOptions): Promise<void> {
     if (this.#process) options.progress?.(text('Waiting for the previous run', '正在等待上一次运行结束'), undefined);
     return this.#enqueue(async () => {
       const converted = editorPaths([root]);
       if (this.#isClosed) throw cancelledError();
-      const process = this.#createProcess((message) =>
-        message.type === 'job'
-          ? options.finished(converted(readJob(message.job)))
-          : message.type === 'question' && void this.#ask(message),
-      );
+      const process = this.#createProcess((message) => {
+        if (message.type === 'job') options.finished(converted(readJob(message.job)));
+        else if (message.type === 'recording') options.recorded?.(message.state);
+        else void this.#ask(message);
+      });
       this.#process = process;
       const progress: RequestOptions['progress'] = (message, fraction) => {
         // Only the jobs report a fraction.
@@ -93,6 +95,11 @@ export class AppRunner {
         this.#process = undefined;
       }
     });
+  }
+
+  async endRecording(): Promise<void> {
+    // If the process has ended, the session's own request reports why.
+    if (this.#process?.running) await this.#process.request({ method: 'end-recording' }).catch(() => {});
   }
 
   async close(): Promise<void> {

@@ -22,6 +22,16 @@ export const sampleProgram = {
   ),
 } as const;
 
+/** The last step of the core path. Its service file has no scenarios. */
+export const recordedSample = {
+  folder: 'shop-express',
+  file: 'record.app.json',
+  task: text(
+    'Open the shop and click each button as ann, then change the customer to bob and click them again. Choose Finish and test, and read the report.',
+    '请打开商店页面，以 ann 的身份把每个按钮各点一次，再把顾客（Customer）改为 bob 重复一遍。然后选择“结束并测试”，并阅读报告。',
+  ),
+} as const;
+
 export const sampleServices = [
   {
     folder: 'shop-express',

@@ -7,11 +7,11 @@ import { portablePath } from '../../break-my-service/setup/service-file/saved-te
 import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { HumanError } from '../../common/text/errors.ts';
-import { text } from '../../common/text/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { pick } from '../actions/quick-picks.ts';
 import { appCommands } from '../manifest-ids.ts';
 import { localFolders } from '../settings/current-settings.ts';
-import { localize } from '../ui/notifications.ts';
+import { localize, offerCommand } from '../ui/notifications.ts';
 import { isServiceFile, serviceFileGlobs, skippedFolders } from './file-names.ts';
 
 export interface ServiceFile {
@@ -24,6 +24,8 @@ export interface ServiceFile {
 const target = v.partial(v.object({ path: v.string(), scenario: v.string(), name: v.string() }));
 /** What a command was run on: a file by its absolute path, a scenario in it, and an invariant in that scenario. */
 export type Target = v.InferOutput<typeof target>;
+
+export const recordTitle: Text = text('Record and Test My Service', '录制并测试我的服务');
 
 const maxFiles = 500;
 
@@ -60,9 +62,19 @@ export function serviceFileAt(uri: vscode.Uri): ServiceFile {
   return { root: root.fsPath, file: portablePath(root.fsPath, uri.fsPath) };
 }
 
-/** Resolves with undefined if the user cancels. */
-export async function chooseScenarios({ config: { scenarios } }: App, wanted?: string): Promise<string[] | undefined> {
+/** Resolves with undefined if the user cancels, or after an offer to record if there are none. */
+export async function chooseScenarios(
+  { path, config: { scenarios } }: App,
+  wanted?: string,
+): Promise<string[] | undefined> {
   const names = Object.keys(scenarios);
+  if (names.length === 0) {
+    const message = localize(
+      'This service file has no scenarios. Use your service once to generate them.',
+      '这个服务文件还没有场景。使用一次你的服务即可生成场景。',
+    );
+    return void offerCommand(message, localize(recordTitle), appCommands.recordService, { path });
+  }
   if (wanted !== undefined && names.includes(wanted)) return [wanted];
   if (names.length === 1) return names;
   const items = Object.entries(scenarios).map(([name, { together }]) => ({

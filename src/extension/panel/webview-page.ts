@@ -61,6 +61,10 @@ export class WebviewPage {
     }
   }
 
+  close(): void {
+    this.#panel?.dispose();
+  }
+
   /** Gives the page the keyboard focus. */
   focus(): void {
     this.#panel?.reveal();

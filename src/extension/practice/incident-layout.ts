@@ -14,6 +14,8 @@ interface State {
   readonly feedback: Part | undefined;
   readonly showsRun: boolean;
   readonly hasSentTraffic: boolean;
+  /** Whether the core path continues with a recording. */
+  readonly leadsToRecording: boolean;
 }
 
 interface Actions {
@@ -30,6 +32,7 @@ interface Actions {
   restart(): unknown;
   openLab(): unknown;
   chooseAnother(): unknown;
+  recordSample(): unknown;
 }
 
 type Content = Pick<PracticePage, 'next' | 'others' | 'parts'>;
@@ -87,16 +90,20 @@ function content(state: State, offer: Offer, act: Actions): Content {
       const task = state.showsRun ? [] : [{ heading, text: instructions.fix }];
       return { next, others: [...others, traffic], parts: [...task, ...parts] };
     }
-    case 'postmortem':
+    case 'postmortem': {
+      const another = offer('another', text('Choose another incident', '选择另一起事故'), act.chooseAnother);
+      const lab = offer('lab', text('Open the related lab', '打开相关实验'), act.openLab);
+      const record = text('Next: record a sample service', '下一步：录制示例服务');
       return {
-        next: offer('another', text('Choose another incident', '选择另一起事故'), act.chooseAnother),
-        others: [offer('lab', text('Open the related lab', '打开相关实验'), act.openLab)],
+        next: state.leadsToRecording ? offer('record', record, act.recordSample) : another,
+        others: state.leadsToRecording ? [another, lab] : [lab],
         parts: [
           { heading: text('What happened', '事故经过'), text: incident.postmortem.cause },
           { heading: text('Why the fix works', '修复为何有效'), text: incident.postmortem.fix },
           { heading: text('Alternatives', '其他方案'), text: incident.postmortem.alternatives },
         ],
       };
+    }
   }
 }
 

@@ -51,9 +51,12 @@ export class IncidentPage extends Practice {
   #feedback: Part | undefined;
   #run: ShownRun | undefined;
   #traffic: TrafficTerminal | undefined;
+  readonly #leadsToRecording: boolean;
 
-  constructor(context: IncidentContext, project: Project) {
+  /** @param leadsToRecording whether it is the incident of the core path */
+  constructor(context: IncidentContext, project: Project, leadsToRecording: boolean) {
     super(context.host);
+    this.#leadsToRecording = leadsToRecording;
     this.#context = context;
     this.project = project;
   }
@@ -115,6 +118,7 @@ export class IncidentPage extends Practice {
       feedback: this.#feedback,
       showsRun: this.#run !== undefined,
       hasSentTraffic: this.#traffic !== undefined,
+      leadsToRecording: this.#leadsToRecording,
     };
     const page = layOutIncident(state, offer, {
       enter: (step) => this.#enter(step),
@@ -130,6 +134,7 @@ export class IncidentPage extends Practice {
       restart: () => this.#context.restart(project),
       openLab: () => startLab(this.host, project.incident.lab),
       chooseAnother: () => this.#context.chooseAnother(),
+      recordSample: () => vscode.commands.executeCommand(appCommands.recordService, { isSample: true }),
     });
     const target = { incident: project.incident.id, folder: project.folder, step: this.#step };
     return { ...page, client, reopening: { command: appCommands.startIncident, target, title: page.title } };

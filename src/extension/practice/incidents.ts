@@ -31,7 +31,7 @@ export class Incidents {
   /** @param argument a command's argument, which may ask for the first incident, or name one with its folder and step */
   async start(argument?: unknown): Promise<void> {
     const { incident: id, isFirst, folder, step } = Object(argument) as Record<string, unknown>;
-    const all = readIncidents(join(this.#context.host.dist, 'incidents'), displayLanguage());
+    const all = this.#all();
     const incident = (isFirst ? all[0] : all.find((one) => one.id === id)) ?? (await this.#pick(all));
     const project = incident && (await chooseProject(incident, folder));
     const known = incidentSteps.find((one) => one === step);
@@ -40,6 +40,10 @@ export class Incidents {
 
   async close(): Promise<void> {
     await this.#page?.close();
+  }
+
+  #all(): readonly Incident[] {
+    return readIncidents(join(this.#context.host.dist, 'incidents'), displayLanguage());
   }
 
   async #pick(all: readonly Incident[]): Promise<Incident | undefined> {
@@ -57,7 +61,8 @@ export class Incidents {
     // Progress follows the learner to other workspaces, but their fix does not.
     if (isNew && progressIn(await this.#context.host.learning.read(), project).step === 'postmortem')
       await this.#startOver(project);
-    if (this.#page?.project.folder !== project.folder) this.#page = new IncidentPage(this.#context, project);
+    const isCore = project.incident.id === this.#all()[0]?.id;
+    if (this.#page?.project.folder !== project.folder) this.#page = new IncidentPage(this.#context, project, isCore);
     await this.#page.open(step);
   }
 

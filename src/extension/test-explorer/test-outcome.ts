@@ -7,7 +7,7 @@ import { printable } from '../../common/redaction/control-characters.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
 import { joinTexts, type Language, type Text } from '../../common/text/text.ts';
 import { stackText } from '../../common/verdicts/call-stack.ts';
-import { reviewNotice, statementLine } from '../../common/verdicts/finding-text.ts';
+import { knownLabel, reviewNotice, statementLine } from '../../common/verdicts/finding-text.ts';
 import { detailLines, headlineOf } from '../../common/verdicts/headline.ts';
 import { isFailure, isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/verdicts/scene-evidence.ts';
 import { resultLabels } from '../../common/verdicts/three-results.ts';
@@ -20,6 +20,9 @@ export interface TestOutcome {
   /** The line in the learner's code that the verdict points to. */
   readonly line?: SourceLine;
 }
+
+/** A known failure is `skipped`, so that it neither fails its group nor counts as passed. */
+type RegressionOutcome = Omit<TestOutcome, 'state'> & { readonly state: TestOutcome['state'] | 'skipped' };
 
 export function undecided(reason: Text | string): Text {
   return joinTexts([resultLabels.undecided, reason], ' · ');
@@ -41,7 +44,7 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
 }
 
 /** Converts the replay of a regression test. The message includes the offending rows or output, and any notes and warnings. */
-export function regressionOutcome({ verdict, warnings, notes = [] }: AppReplayResult): TestOutcome {
+export function regressionOutcome({ verdict, warnings, notes = [], isKnown }: AppReplayResult): RegressionOutcome {
   const outcome = testOutcome({ ...verdict, expected: false });
   const { rows, output, proposed, statements = [] } = verdict.finding ?? {};
   const others = warnings.filter(({ message: { en } }) => en !== verdict.sentence.en && en !== verdict.cause?.en);
@@ -49,6 +52,7 @@ export function regressionOutcome({ verdict, warnings, notes = [] }: AppReplayRe
     row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
   );
   const lines = [
+    isKnown && knownLabel,
     outcome.message,
     proposed && reviewNotice,
     ...(evidence ?? []),
@@ -57,7 +61,7 @@ export function regressionOutcome({ verdict, warnings, notes = [] }: AppReplayRe
     ...notes,
     ...others.map(({ message }) => message),
   ];
-  return { ...outcome, message: joinTexts(lines, '\n') };
+  return { ...outcome, state: isKnown ? 'skipped' : outcome.state, message: joinTexts(lines, '\n') };
 }
 
 /** Sanitizes an output line, expanding the tabs in Java stack traces and removing Windows carriage returns. */
@@ -69,7 +73,7 @@ function terminalLine(line: string): string {
 export function outputOf(
   title: string,
   output: readonly LogLine[],
-  { message }: TestOutcome,
+  { message }: Pick<TestOutcome, 'message'>,
   language: Language,
 ): string {
   const lines = [...output.map(({ of, text: content }) => `  ${of}: ${content}`), ...message[language].split('\n')];

@@ -63,16 +63,10 @@ function learn(state: HomeState): Row {
   const course = state.labs.filter(({ folder }) => folder === undefined);
   const core = course.filter(({ lesson }) => lesson?.core);
   const group = (id: string, label: Text, labs: readonly LabInfo[], order = labs): Row => {
-    const last = id === 'core' ? state.incidents.slice(0, 1) : [];
-    const done = [
-      ...labs.map((lab) => lineOf(state, lab).complete),
-      ...last.map((incident) => state.learning.incidents?.[incident.id]?.solved),
-    ];
+    const last = id === 'core' ? pathEnd(state) : [];
+    const done = [...labs.map((lab) => lineOf(state, lab).complete), ...last.map(({ isDone }) => isDone)];
     const count = `${done.filter(Boolean).length}/${done.length}`;
-    const lastRow = (incident: Incident): Row => ({
-      ...incidentRow(id, incident, state.learning),
-      label: numbered(done.length, text(`Incident: ${incident.title.en}`, `事故：${incident.title['zh-cn']}`)),
-    });
+    const lastRows = last.map(({ row }, i) => ({ ...row, label: numbered(labs.length + i + 1, row.label) }));
     const hours = Math.round(labs.reduce((sum, { minutes = 0 }) => sum + minutes, 0) / 30) / 2;
     return {
       id,
@@ -82,7 +76,7 @@ function learn(state: HomeState): Row {
         hours > 0 && text(`about ${hours} h`, `约 ${hours} 小时`),
       ]),
       expanded: true,
-      children: () => [...labs.map((lab) => labRow(state, id, lab, order)), ...last.map(lastRow)],
+      children: () => [...labs.map((lab) => labRow(state, id, lab, order)), ...lastRows],
     };
   };
   return {
@@ -99,6 +93,31 @@ function learn(state: HomeState): Row {
       ...(own.length > 0 ? [group('workspace', text('Workspace labs', '工作区实验'), own)] : []),
     ],
   };
+}
+
+/** The steps that follow the labs of the core path. */
+function pathEnd({ incidents, learning }: HomeState): { row: Row; isDone: boolean }[] {
+  const isDone = learning['hasRecorded'] === true;
+  const recording: Row = {
+    id: 'core/record',
+    label: text('Record a sample service', '录制示例服务'),
+    tooltip: text(
+      'Click through a small shop, and read the report on its races. Requires Node.js.',
+      '在一个小商店里点几下，然后阅读关于其中竞争的报告。需要 Node.js。',
+    ),
+    icon: outcomeIcon(isDone ? 'holds' : undefined),
+    description: isDone ? text('done', '已学完') : undefined,
+    command: appCommands.recordService,
+    target: { isSample: true },
+  };
+  const first = incidents.slice(0, 1).map((incident) => ({
+    row: {
+      ...incidentRow('core', incident, learning),
+      label: text(`Incident: ${incident.title.en}`, `事故：${incident.title['zh-cn']}`),
+    },
+    isDone: learning.incidents?.[incident.id]?.solved === true,
+  }));
+  return [...first, { row: recording, isDone }];
 }
 
 function lineOf({ session, learning }: HomeState, lab: LabInfo): CourseLine {
@@ -289,6 +308,12 @@ const testMyService: Row = {
   label: text('Test My Service', '测试我的服务'),
   expanded: true,
   children: () => [
+    action(
+      appCommands.recordService,
+      'record',
+      text('Record and Test My Service', '录制并测试我的服务'),
+      text('Use your service once, and get a report on its races.', '使用一次你的服务，即可得到关于其中竞争的报告。'),
+    ),
     action(
       appCommands.breakMyService,
       'flame',

@@ -10,6 +10,8 @@ export interface RowTarget {
   readonly card?: string;
   readonly challenge?: string;
   readonly incident?: string;
+  /** Whether to record the sample instead of a service in the workspace. */
+  readonly isSample?: true;
   /** Whether starting the lab puts the learner on the core path or takes them off it. */
   readonly corePath?: boolean;
 }

@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFile, realpath, symlink } from 'node:fs/promises';
+import * as v from 'valibot';
+import { parseApp } from '../../../src/break-my-service/setup/service-file/read.ts';
 import { testsFolder } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { defaultAppFile } from '../../../src/break-my-service/setup/service-file/schema.ts';
 import type { AppSearchResult } from '../../../src/common/protocol/app/results.ts';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { outcomeOf, resultOf, searchesOf, summaryOf } from '../../../src/common/verdicts/service-searches.ts';
 import { isServiceFile, testsFolderName } from '../../../src/extension/app/file-names.ts';
 import { copySample } from '../../../src/extension/app/samples.ts';
+import { reportOn, resultsOf, savedSearch, withStoredNames } from '../../../src/extension/app/search-results.ts';
 import { editorPaths } from '../../../src/extension/editor/editor-paths.ts';
 import { regressionOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
 import { AppHistory } from '../../support/histories/app-history.ts';
@@ -20,6 +24,7 @@ describe('Break My Service in the extension host', () => {
     assert.ok(testsFolder.endsWith(`/${testsFolderName}`));
     assert.ok(isServiceFile(`/shop/${defaultAppFile}`, () => ''));
     assert.ok(isServiceFile('/shop/buggy.app.json', () => '{ "scenarios": {'));
+    assert.ok(isServiceFile('/shop/record.app.json', () => '{ "start": "node shop.mjs" }'));
     assert.ok(!isServiceFile('/shop/tsconfig.app.json', () => '{ "compilerOptions": {} }'));
     assert.ok(!isServiceFile('/shop/app.json', assert.fail));
   });
@@ -81,6 +86,27 @@ describe('Break My Service in the extension host', () => {
       (outcome) => replayed({ outcome, expected: true }).state,
     );
     assert.deepEqual(states, ['failed', 'errored', 'passed']);
+  });
+
+  it('skips a known failure, and says so', () => {
+    const verdict = new AppHistory().finish({ outcome: 'violated' }).events.at(-1) as Verdict;
+    const { state, message } = regressionOutcome({ ...common, ms: 1, verdict, isKnown: true });
+    assert.deepEqual([state, message.en.split('\n')[0]], ['skipped', 'Known failure']);
+  });
+
+  it('reports the errors of a recorded file although no scenario has a result, also after storing them', () => {
+    const together = [{ send: 'POST /orders' }];
+    const scenarios = { one: { together }, two: { together } };
+    const file = { start: 'node shop.mjs', servers: ['postgres'], users: {}, scenarios };
+    const app = parseApp('', { file: 'shop.app.json', json: JSON.stringify(file) });
+    const error = { code: 'bad-app-file', text: text('No such table.', '没有这张表。') } as const;
+    const jobs = [{ kind: 'error', scenario: 'one', error }] as const;
+    assert.equal(resultsOf(app, ['one'], jobs, true), undefined);
+    const last = { root: '', file: app.file, time: 0, ...resultsOf(app, ['one', 'two'], jobs, true) };
+    const stored = v.parse(savedSearch, JSON.parse(JSON.stringify(withStoredNames(last))));
+    assert.match(reportOn(stored).endpoints[0].reason.en, /"one": No such table/);
+    const { reported: _, ...earlierRelease } = stored;
+    assert.equal(reportOn(v.parse(savedSearch, earlierRelease)), undefined);
   });
 
   it('converts source paths in a workspace that is a symbolic link @posix', async () => {

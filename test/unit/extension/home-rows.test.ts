@@ -50,24 +50,31 @@ describe('the rows of the Home view', () => {
     assert.deepEqual({ label: label.en, command, target }, { label: 'Continue', ...reopening });
   });
 
-  it('end the core path with an incident, and count solved incidents and reviews', () => {
+  it('end the core path with an incident and a recording, and count solved incidents and reviews', () => {
     const [{ id }, other] = incidents;
     const reviews = { [redisLock.reviews[0].id]: 'right', [redisLock.reviews[1].id]: 'missed' } as const;
     const learning = {
       labs: { 'redis-lock': { reviews } },
       incidents: { [id]: { solved: true }, [other.id]: { step: 'rule' } },
     };
-    assert.deepEqual(row('core').children().at(-1).target, { incident: id });
+    assert.deepEqual(
+      row('core')
+        .children()
+        .slice(-2)
+        .map(({ target }) => target),
+      [{ incident: id }, { isSample: true }],
+    );
+    assert.equal(row('core/record', { hasRecorded: true }).icon?.id, 'pass');
     assert.deepEqual(
       ['core', 'incidents', `incidents/${other.id}`, 'reviews', 'questions'].map(
         (one) => row(one, learning).description.en,
       ),
-      ['1/7 done · about 2.5 h', '1/6 solved', 'in progress', '1/24 right · 1 missed', '1 to review'],
+      ['1/8 done · about 2.5 h', '1/6 solved', 'in progress', '1/24 right · 1 missed', '1 to review'],
     );
   });
 
   it("show the core path's duration, and a lab's order and prerequisites", () => {
-    assert.equal(row('core').description?.en, '0/7 done · about 2.5 h');
+    assert.equal(row('core').description?.en, '0/8 done · about 2.5 h');
     const { label, description, spoken } = row('core/lease-pause');
     assert.match(`${label.en} ${description?.en}`, /^2\. Fencing tokens \d+ min · after 1$/);
     assert.match(spoken?.en ?? '', /Take first: Redis lock$/);

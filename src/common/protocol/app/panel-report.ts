@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { type Text, text } from '../../text/text.ts';
 import { bilingual } from '../text-schema.ts';
 import { appWarning } from './results.ts';
+import { serviceReport } from './service-report.ts';
 
 export const appReport = v.object({
   /** The path of the service file, relative to the workspace root. */
@@ -18,6 +19,9 @@ export const appReport = v.object({
   untested: v.array(v.string()),
   /** Whether the displayed run, and the last search, may have tested other code. */
   stale: v.object({ run: v.boolean(), searches: v.boolean() }),
+  /** Set for a recorded file. A view without a run shows it. */
+  report: v.optional(serviceReport),
+  isRunning: v.optional(v.boolean()),
   /** The index of the displayed search. Absent for a replay. */
   selected: v.optional(v.number()),
   summary: bilingual,

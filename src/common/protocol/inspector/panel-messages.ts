@@ -1,5 +1,6 @@
 /** Messages between the Inspector webview and the extension host. No message contains a password. */
 import * as v from 'valibot';
+import { recordingState } from '../app/recording.ts';
 import { sourceLine } from '../history.ts';
 import { outline } from '../outline.ts';
 import { bilingual } from '../text-schema.ts';
@@ -83,3 +84,16 @@ export const fromInspectorPanel = v.variant('type', [
   v.object({ type: v.literal('not-a-lock'), name: v.string() }),
 ]);
 export type FromInspectorPanel = v.InferOutput<typeof fromInspectorPanel>;
+
+/** The same page shows a recording. `address` reaches the service from the user's computer, even in a remote window. */
+export const toRecordingPanel = v.object({
+  type: v.literal('recording'),
+  language: v.keyof(bilingual),
+  state: recordingState,
+  address: v.string(),
+  task: v.optional(bilingual),
+});
+export type ToRecordingPanel = v.InferOutput<typeof toRecordingPanel>;
+
+export const fromRecordingPanel = v.object({ type: v.picklist(['ready', 'open', 'copy', 'finish', 'cancel']) });
+export type RecordingAction = v.InferOutput<typeof fromRecordingPanel>['type'];

@@ -35,7 +35,7 @@ export function appPage(frame: Frame, model: RunModel): TemplateResult {
 
 /** The page of a recorded service file. Its findings and scenarios open their runs. */
 export function reportPage(frame: Frame, app: AppReport, report: ServiceReport): TemplateResult {
-  const status = app.isRunning ? strings.running : app.stale.searches ? staleLabel : undefined;
+  const status = app.isRunning ? strings.running : app.stale.searches ? strings.stale : undefined;
   return html`${header(frame, localize(frame, strings.report), html`<p class="dim" role="status">${status && localize(frame, status)}</p>`)}
     ${serviceReport(frame, report)}
     <details><summary>${localize(frame, strings.scenarios)}</summary>${scenarioList(frame, app)}</details>`;
@@ -77,7 +77,7 @@ function scenarioList(frame: Frame, report: AppReport): TemplateResult | typeof 
       ${outcomeSign(frame, outcome)}${scenario}${searches[index] ? '' : ` · ${localize(frame, strings.untested)}`}${outcome === 'unconfirmed' ? ` · ${localize(frame, strings.unconfirmed)}` : ''}</button>`,
   );
   return html`<nav class="scenarios" aria-label=${localize(frame, strings.scenarios)}>
-    <b>${totals}${stale.searches ? ` · ${localize(frame, staleLabel)}` : ''}</b>${buttons}</nav>`;
+    <b ?hidden=${report.report !== undefined}>${totals}${stale.searches ? ` · ${localize(frame, staleLabel)}` : ''}</b>${buttons}</nav>`;
 }
 
 function summaryLine(frame: Frame, { summary, test }: AppReport): TemplateResult {

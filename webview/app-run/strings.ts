@@ -6,6 +6,7 @@ export const strings = {
   report: text('Report', '报告'),
   backToReport: text('Back to the report', '返回报告'),
   running: text('The search is running. Results appear as they arrive.', '搜索仍在进行，结果会陆续显示。'),
+  stale: text('The code may have changed since this search.', '这次搜索之后，代码可能已有改动。'),
   findings: text('Findings', '问题'),
   endpoints: text('Endpoints', '接口'),
   notes: text('Notes', '说明'),

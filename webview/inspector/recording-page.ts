@@ -38,8 +38,9 @@ export function recordingPage(
     html`<tr><td class=${isRefused ? 'warn' : nothing}>${status ?? '–'} ${isRefused ? strings.refused[language] : nothing}</td>
       <td class="mono">${endpoint}</td><td>${user}</td><td class="mono">${writes.join(', ')}</td></tr>`;
   return html`<div class="service-recording"><header><h1>${strings.title[language]}</h1><p>${task[language]}</p></header>
-    <div class="actions"><code>${address}</code>${button('open', isEmpty)}${button('copy')}</div>
+    <p><code>${address}</code></p>
     ${address.startsWith(state.url) ? nothing : html`<p class="note">${strings.local[language]} <code>${state.url}</code></p>`}
+    <div class="actions">${button('open', isEmpty)}${button('copy')}</div>
     <div class="actions">${button('finish', !isEmpty, isEmpty)}${button('cancel')}<b role="status">${recordingCounts(state)[language]}</b></div>
     <div role="status">${advice && html`<p class="notice">${advice[language]}</p>`}</div>
     <table aria-label=${strings.requests[language]}>

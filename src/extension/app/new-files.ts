@@ -17,7 +17,7 @@ import { type AppCommand, appCommands, inspectorCommands } from '../manifest-ids
 import { localFolders } from '../settings/current-settings.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
-import { localize, offerCommand, withoutLinks } from '../ui/notifications.ts';
+import { localize, offerCommand, offerCommands, withoutLinks } from '../ui/notifications.ts';
 import { chooseHttpRequest, chooseRequest, isHttpFile } from './choose-request.ts';
 import { copySample, recordedSample, sampleProgram, sampleServices } from './samples.ts';
 import {
@@ -47,9 +47,7 @@ export async function createServiceFile(): Promise<void> {
     { title: localize(recordTitle), command: appCommands.recordService },
     { title: localize('Add a Request…', '添加请求…'), command: appCommands.addServiceRequest },
   ];
-  void vscode.window
-    .showInformationMessage(messageOf([outcome, ...summaryOf(notes), next]), ...buttons)
-    .then((chosen) => chosen && vscode.commands.executeCommand(chosen.command, { path: file }));
+  offerCommands(messageOf([outcome, ...summaryOf(notes), next]), buttons, { path: file });
 }
 
 /** @param target may name the `.http` file to read, or the service file to change */

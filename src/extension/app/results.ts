@@ -32,7 +32,7 @@ import { type LineProblem, LineProblems } from '../editor/line-problems.ts';
 import type { SavedResults } from '../labs/saved-results.ts';
 import { appCommands, contexts } from '../manifest-ids.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
-import { localize, withoutLinks } from '../ui/notifications.ts';
+import { localize, offerCommands, withoutLinks } from '../ui/notifications.ts';
 import type { EditTracker } from './edit-tracker.ts';
 import { reportOn, type SavedSearch, savedSearch, withStoredNames } from './search-results.ts';
 import type { ServiceFile } from './service-files.ts';
@@ -283,9 +283,7 @@ function announceReport({ path }: App, report: ServiceReport): void {
   const show = { title: localize('Show Report', '显示报告'), command: appCommands.showServiceResult };
   const review = { title: localize('Review Invariants', '审阅不变量'), command: appCommands.acceptInvariants };
   const buttons = report.findings.some(({ proposed }) => proposed) ? [show, review] : [show];
-  void vscode.window
-    .showInformationMessage(localize(reportTotals(report)), ...buttons)
-    .then((chosen) => chosen && vscode.commands.executeCommand(chosen.command, { path }));
+  offerCommands(localize(reportTotals(report)), buttons, { path });
 }
 
 function scenarioLine({ path, json }: App, scenario: string): SourceLine {

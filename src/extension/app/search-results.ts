@@ -39,9 +39,12 @@ export function resultsOf(
 ): Results | undefined {
   const all = endpointsByScenario(config);
   const scenarios = chosen ?? all.map(({ name }) => name);
-  const searches = searchesOf(scenarios, jobs, isOver);
   const recording = jobs.find((job) => job.kind === 'recording')?.result;
   const hasReport = recording || (config.written.has('users') && all.every(({ name }) => scenarios.includes(name)));
+  const hasResult = (name: string): boolean =>
+    jobs.some((job) => job.kind === 'search' && job.result.scenario === name);
+  // A report says what was not tested, so it needs no note that lists those scenarios.
+  const searches = searchesOf(hasReport ? scenarios.filter(hasResult) : scenarios, jobs, isOver);
   if (!hasReport) return searches.length > 0 ? { scenarios, searches } : undefined;
   const errors = jobs.filter((job) => job.kind === 'error');
   const reported = all.map((one) => {

@@ -11,7 +11,7 @@ import { type Text, text } from '../../common/text/text.ts';
 import { pick } from '../actions/quick-picks.ts';
 import { appCommands } from '../manifest-ids.ts';
 import { localFolders } from '../settings/current-settings.ts';
-import { localize, offerCommand } from '../ui/notifications.ts';
+import { localize, offerCommand, offerCommands } from '../ui/notifications.ts';
 import { isServiceFile, serviceFileGlobs, skippedFolders } from './file-names.ts';
 
 export interface ServiceFile {
@@ -49,7 +49,7 @@ export function noServiceFolder(): HumanError {
 export async function chooseServiceFile({ path }: Target): Promise<ServiceFile | undefined> {
   if (localFolders().length === 0) throw noServiceFolder();
   const found = path === undefined ? await findServiceFiles() : [vscode.Uri.file(path)];
-  if (found.length === 0) void offerFirstFile();
+  if (found.length === 0) offerFirstFile();
   const items = found.map((value) => ({ label: vscode.workspace.asRelativePath(value), value }));
   const uri = found.length > 1 ? await pick(items, localize('Choose a service file', '选择服务文件')) : found[0];
   return uri && serviceFileAt(uri);
@@ -104,14 +104,15 @@ export async function findWorkspaceFiles(glob: string): Promise<vscode.Uri[]> {
   return found.sort((a, b) => Number(b.path === active) - Number(a.path === active) || a.path.localeCompare(b.path));
 }
 
-async function offerFirstFile(): Promise<void> {
-  const chosen = await vscode.window.showInformationMessage(
+function offerFirstFile(): void {
+  offerCommands(
     localize(
       'This workspace has no service file. A service file describes how to start and test your service.',
       '此工作区还没有服务文件。服务文件用于说明如何启动和测试你的服务。',
     ),
-    { title: localize('Create a Service File', '创建服务文件'), command: appCommands.createServiceFile },
-    { title: localize('Add a Sample Service…', '添加示例服务…'), command: appCommands.addSampleService },
+    [
+      { title: localize('Create a Service File', '创建服务文件'), command: appCommands.createServiceFile },
+      { title: localize('Add a Sample Service…', '添加示例服务…'), command: appCommands.addSampleService },
+    ],
   );
-  if (chosen) await vscode.commands.executeCommand(chosen.command);
 }

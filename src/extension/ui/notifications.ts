@@ -87,6 +87,13 @@ export function offerCommand(message: string, button: string, command: string, .
   });
 }
 
+/** Like {@link offerCommand}, with a button for each command. */
+export function offerCommands(message: string, buttons: readonly vscode.Command[], ...args: unknown[]): void {
+  void vscode.window.showInformationMessage(message, ...buttons).then((chosen) => {
+    if (chosen) void vscode.commands.executeCommand(chosen.command, ...args);
+  });
+}
+
 /** Formats an error's cause and next step. */
 export function errorSentences({ text, next }: ErrorReport): string {
   return withoutLinks([text, ...(next ? [next] : [])].map(localize).map(redact).map(punctuated).join(' '));

@@ -1,7 +1,7 @@
 /**
  * `npm run pictures` regenerates the screenshots for the READMEs, walkthrough and gallery, and writes the gallery
  * pages. The gallery uses recorded runs. The README screenshots show VS Code, so run `npm run package` first.
- * Pass `gallery`, `step`, `inspector`, `service` or `calls` to regenerate only those screenshots.
+ * Pass `gallery`, `step`, `inspector`, `service`, `recording`, `calls` or `messages` to regenerate only those screenshots.
  */
 
 import { mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises';
@@ -20,6 +20,7 @@ import type { Lab, Scene } from '../../src/course/lab.ts';
 import { findById, findScene } from '../../src/course/lookup.ts';
 import { sharePage } from '../../src/course/sharing/run-page.ts';
 import { labs } from '../../src/labs/index.ts';
+import { recordSample, useShop } from '../../test/e2e/recorded-shop.ts';
 import { CodeServer } from '../../test/support/editor/code-server.ts';
 import { InspectorEditor } from '../../test/support/editor/inspector-editor.ts';
 import { PanelPage } from '../../test/support/editor/panel-page.ts';
@@ -268,6 +269,24 @@ async function arrangeService(
   return window;
 }
 
+/** Shows the report on the recorded sample beside its generated scenarios. */
+async function arrangeRecording(server: CodeServer, browser: Browser, language: Language): Promise<Window> {
+  const folder = server.folder(join(language, 'recording'));
+  await mkdir(folder, { recursive: true });
+  const window = await Window.open(browser, server.urlOf(folder), { width: 1500, height: 960 });
+  await window.ready();
+  const recording = await recordSample(window, folder, language);
+  for (const customer of ['ann', 'bob']) await useShop(window, recording, customer);
+  await recording.locator('[data-action=finish]').click();
+  const done = window.message(language === 'en' ? '3 endpoints' : '共 3 个接口');
+  await done.waitFor({ timeout: 600_000 });
+  await done.hover();
+  await done.locator('.codicon-notifications-clear').click();
+  await window.page.locator('.activitybar [aria-label^="Distributed Lab"]').first().click();
+  await window.page.mouse.move(0, 0);
+  return window;
+}
+
 /** Shows a release that overtakes its reservation, beside the callee's code. */
 async function arrangeCalls(server: CodeServer, browser: Browser, language: Language): Promise<Window> {
   const window = await arrangeService(server, browser, language, ['orders-express', 'place an order']);
@@ -302,5 +321,6 @@ if (wants('step')) await captureEditor('step-mode', {}, arrangeStepMode);
 const wrapped = { 'editor.fontSize': 13, 'editor.wordWrap': 'bounded', 'editor.wordWrapColumn': 76 };
 if (wants('inspector')) await captureEditor('inspector', wrapped, arrangeInspector);
 if (wants('service')) await captureEditor('break-my-service', { 'editor.fontSize': 13 }, arrangeService);
+if (wants('recording')) await captureEditor('recording', wrapped, arrangeRecording);
 if (wants('calls')) await captureEditor('multiple-services', wrapped, arrangeCalls);
 if (wants('messages')) await captureEditor('messages', wrapped, arrangeMessages);

@@ -43,6 +43,7 @@ describe('the Inspector', function () {
 
   it('starts three servers from the Home view and copies their URLs', async () => {
     await window.openView();
+    await window.expand(window.treeRow('live locks and transactions'));
     await window.treeRow('Start Sandbox').click();
     page = await window.inspector('sandbox');
     for (const server of ['redis', 'zookeeper', 'postgres']) {

@@ -35,7 +35,7 @@ function findingItem(frame: Frame, finding: ReportedFinding, number: number): Te
   const { source, headline, scenarios, proposed, isKnown } = finding;
   const title = html`<b>${number}. ${localize(frame, findingLabel(finding))}</b>${source && html` · <span class="mono">${source}</span>`}
     <span class="line">${localize(frame, headline)}</span>
-    <span class="line dim">${localize(frame, strings.inScenarios(scenarios))}</span>`;
+    <span class="line">${localize(frame, strings.inScenarios(scenarios))}</span>`;
   const open = (): void => frame.act.post({ type: 'report', scenario: scenarios[0] });
   return html`<li class="finding ${proposed || isKnown ? 'is-mild' : ''}">${
     frame.isShared

@@ -274,7 +274,6 @@ const inspect: Row = {
   id: 'inspect',
   label: text('Inspect', '检查'),
   description: text('live locks and transactions', '实时查看锁和事务'),
-  expanded: true,
   children: () => [
     action(
       inspectorCommands.startServices,

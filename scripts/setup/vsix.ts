@@ -8,7 +8,7 @@ import { run } from './run-command.ts';
 
 const sources = [
   '{bin,src,webview,media,docs,incidents}/**',
-  'sample/*/{*,inventory/*,src/**}',
+  'sample/*/{*,public/*,inventory/*,src/**}',
   'package*.json',
   'tsconfig.json',
   '.vscodeignore',

@@ -65,7 +65,7 @@ const needIdleMachine: readonly string[] = isFullSuite ? ['test/labs/search/sear
 /** The editor tests that follow the main path of a feature. */
 const mainPaths: readonly string[] = [
   ...['labs', 'commands', 'step-mode', 'exercise', 'debug', 'test-explorer', 'break'],
-  ...['inspector', 'break-my-service', 'terminal', 'manual', 'unseen-code'],
+  ...['inspector', 'break-my-service', 'recording', 'terminal', 'manual', 'unseen-code'],
 ];
 
 const oldestEditor: Suite = {

@@ -6,16 +6,19 @@ import { type Text, text } from '../../common/text/text.ts';
 import type { AppSandbox } from '../deploy/sandbox.ts';
 import { inferOutcome, looksRefused, withOutcome } from '../deploy/traffic/outcome.ts';
 import type { HttpResponse } from '../deploy/traffic/response.ts';
+import { spendable } from '../search/proposals/measures.ts';
 import { maxRequestLength, toAppRequest } from '../setup/init/requests/request.ts';
 import { guest, type RecordedStep } from '../setup/recording/recorded-step.ts';
 import { Recording } from '../setup/recording/recording.ts';
 import type { OutcomeRule } from '../setup/service-file/config.ts';
 import { endpointOf } from '../setup/service-file/endpoints.ts';
-import { type DataUse, dataUseOf, isInsert, labelsOf } from './data-use.ts';
+import { type DataUse, dataUseOf, isInsert, labelsOf, type Use } from './data-use.ts';
 import type { Relayed } from './relay.ts';
 
 export const maxRecorded = 2000;
 const maxShown = 200;
+/** The fewest endpoints that show a write to be routine. */
+const minRoutine = 6;
 
 const notText = text(
   `Its body is not text of at most ${maxRequestLength / 1024} KiB, so a scenario cannot hold it.`,
@@ -57,7 +60,36 @@ export class Capture {
   }
 
   useOf(step: RecordedStep): DataUse {
-    return ('send' in step.step && this.#details[step.position]?.use) || { commands: [], writes: [] };
+    return this.withoutRoutine(
+      ('send' in step.step && this.#details[step.position]?.use) || { commands: [], writes: [] },
+    );
+  }
+
+  withoutRoutine({ commands, writes }: DataUse): DataUse {
+    const { ignore } = this.#sandbox.app.config;
+    const matters = ({ command: { key, statement } }: Use): boolean =>
+      !statement.subjects.every((name) =>
+        ignore.some((one) => (key === undefined ? name.toLowerCase() === one.toLowerCase() : name.startsWith(one))),
+      ) || statement.subjects.length === 0;
+    return { commands: commands.filter(matters), writes: writes.filter(matters) };
+  }
+
+  /** Returns the tables that a filter writes for most endpoints, such as a user's last address. They would pair every request. */
+  routineTables(): string[] {
+    const writes = this.recording.steps.flatMap((step) =>
+      this.useOf(step).writes.map(({ command }) => ({ command, endpoint: step.endpoint })),
+    );
+    const countOf = (some: typeof writes): number => new Set(some.map(({ endpoint }) => endpoint)).size;
+    const byTable = Map.groupBy(
+      writes.filter(({ command }) => isStatement(command.operation)),
+      ({ command }) => command.statement.subjects[0] ?? '',
+    );
+    return [...byTable].flatMap(([table, own]) => {
+      const shapes = Map.groupBy(own, ({ command }) => command.statement.shape);
+      const most = Math.max(...Array.from(shapes.values(), countOf));
+      const isRoutine = most >= minRoutine && most > countOf(writes) / 2 && shapes.size <= 2;
+      return isRoutine && ![...shapes.keys()].some((shape) => spendable.test(shape)) ? table : [];
+    });
   }
 
   /** Returns whether anything that the user sees has changed. Pages, scripts and images are not listed. */

@@ -2,7 +2,7 @@
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { RecordingResult, RecordingState } from '../../common/protocol/app/recording.ts';
 import { HumanError } from '../../common/text/errors.ts';
-import { type Language, text } from '../../common/text/text.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
 import { secondUserAdvice } from '../../common/verdicts/recording-text.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import type { Behavior } from '../run/behavior.ts';
@@ -50,11 +50,15 @@ export async function record(
   const draft = new Draft(await readApp(app.root, app.path), capture.recording);
   const outcome = config.outcome || draft.hasOwnScenarios ? undefined : capture.outcome;
   config.outcome ??= outcome;
+  const routine = draft.hasOwnScenarios ? [] : capture.routineTables();
+  const ignore = routine.length > 0 ? [...config.ignore, ...routine] : undefined;
+  if (ignore) Object.assign(config, { ignore });
   const trials = new Trials(deployment, behavior, capture, draft);
   const { untested, notes } = await generate({ capture, trials, draft, language, progress }).finally(() =>
     trials.close(),
   );
-  const { edits, added, secrets } = draft.finish(outcome);
+  const { edits, added, secrets } = draft.finish({ outcome, ignore });
+  if (ignore) notes.push(ignored(routine));
   const stored = await readSecrets(app.path);
   await addSecrets(app.path, new Map([...secrets].filter(([name]) => !stored.has(name))));
   if (edits.length > 0) await editJsonFile(app.path, edits);
@@ -69,6 +73,12 @@ export async function record(
     notes: [...notes, ...(advice ? [advice] : []), ...(secrets.size > 0 ? [describeSecrets(secrets)] : [])],
   };
 }
+
+const ignored = (tables: readonly string[]): Text =>
+  text(
+    `Most endpoints make the same write to ${tables.join(', ')}, so "ignore" now lists that. To test it too, remove it there.`,
+    `大多数接口都会对 ${tables.join('、')} 做同样的写入，因此已把它列入 "ignore"。如需一并测试，请从中删除。`,
+  );
 
 function nothingRecorded({ requests }: RecordingState): HumanError {
   const count = requests.at(-1)?.number ?? 0;

@@ -5,8 +5,8 @@ import { looksRefused } from '../deploy/traffic/outcome.ts';
 import { describeResponse } from '../deploy/traffic/response.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { requestOf } from '../run/record/steps.ts';
-import { runCase } from '../run/run-case.ts';
-import { type RunVariables, SetupError } from '../run/setup.ts';
+import { type RunMode, runCase } from '../run/run-case.ts';
+import { runSetup, SetupError } from '../run/setup.ts';
 import type { Draft } from '../setup/recording/draft.ts';
 import { inOrder, type Plan, type RecordedStep, sourcesOf } from '../setup/recording/recorded-step.ts';
 import type { Scenario } from '../setup/service-file/config.ts';
@@ -55,7 +55,7 @@ export class Trials {
   /** The positions of the requests that need more than the sources of their values. */
   readonly #needsData = new Set<number>();
   /** The steps whose result the servers have a snapshot of. */
-  #saved: { steps: string; variables: RunVariables } | undefined;
+  #saved: { key: string; mode: RunMode } | undefined;
 
   constructor(deployment: Deployment, behavior: Behavior, capture: Capture, draft: Draft) {
     this.#deployment = deployment;
@@ -71,19 +71,15 @@ export class Trials {
   async run(plan: Plan, order = plan.together.map((_, i) => i + 1)): Promise<Effect[]> {
     const deployment = this.#deployment;
     const scenario = this.#draft.resolve(plan);
-    const steps = JSON.stringify(scenario.before);
-    // Logins are slow on purpose.
-    if (this.#saved?.steps !== steps) this.close();
-    const mode = this.#saved
-      ? { saved: this.#saved.variables }
-      : { onSaved: (variables: RunVariables) => (this.#saved = { steps, variables }) };
     const planned = { scenario: trialName, order, faults: [] };
     try {
-      const { stage } = await withTrial(deployment, scenario, () => runCase(deployment, this.#behavior, planned, mode));
+      const { stage } = await withTrial(deployment, scenario, async () =>
+        runCase(deployment, this.#behavior, planned, await this.#afterLogins(scenario)),
+      );
       return stage.trace.attempts.map(
         ({ request, response = { status: undefined, headers: {}, body: '' } }): Effect => {
           const own = stage.trace.steps.filter((step) => requestOf(step) === request);
-          const use = dataUseOf(own, plan.together[request - 1]?.endpoint ?? '');
+          const use = this.#capture.withoutRoutine(dataUseOf(own, plan.together[request - 1]?.endpoint ?? ''));
           const result = deployment.sandbox.credentials.text(
             describeResponse({ ...response, body: deployment.sandbox.credentials.text(response.body) }),
           );
@@ -96,6 +92,25 @@ export class Trials {
       if (error instanceof SetupError) return [{ why: error.why }];
       throw error;
     }
+  }
+
+  /** Logins are slow on purpose, so trials that begin with the same ones start from a snapshot. */
+  async #afterLogins({ before }: Scenario): Promise<RunMode> {
+    const deployment = this.#deployment;
+    // The other steps have the names under which the scenario lists them.
+    const steps = before.slice(0, before.findLastIndex((step) => !('name' in step)) + 1);
+    const key = JSON.stringify(steps);
+    if (this.#saved?.key === key) return this.#saved.mode;
+    this.close();
+    const mode = await deployment.withCleanState(async () => {
+      const { variables, isRestorable } = await runSetup(deployment, trialName, steps);
+      await deployment.untilDrained();
+      return isRestorable && (await deployment.data.saveScenario())
+        ? { saved: variables, savedSteps: steps.length }
+        : {};
+    });
+    this.#saved = { key, mode };
+    return mode;
   }
 
   /** Drops the snapshot. */

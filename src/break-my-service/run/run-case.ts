@@ -41,6 +41,8 @@ export interface RunMode {
   readonly onSaved?: (variables: RunVariables) => void;
   /** The variables of that snapshot. The run then skips the steps. */
   readonly saved?: RunVariables | undefined;
+  /** The number of steps that the snapshot holds. Default: all. */
+  readonly savedSteps?: number;
 }
 
 /** Returns whether every planned fault was injected. */
@@ -55,7 +57,7 @@ export function runCase(
   deployment: Deployment,
   behavior: Behavior,
   planned: AppCase,
-  { purpose, mayUseSpare = false, lingers, rewrite, onSaved, saved, serialOrders }: RunMode,
+  { purpose, mayUseSpare = false, lingers, rewrite, onSaved, saved, savedSteps = Infinity, serialOrders }: RunMode,
 ): Promise<CaseRun> {
   const { app, signal } = deployment.sandbox;
   const scenario = planned.order.length > 0 ? deployment.scenario(planned.scenario) : idleScenario;
@@ -63,7 +65,7 @@ export function runCase(
   if (planned.order.length > 0) behavior.skipsWaits &&= !checksTime(behavior, deployment, planned.scenario);
   const run = deployment.withCleanState(async () => {
     const release = behavior.holdsPolls ? holdPolls(deployment, behavior) : undefined;
-    const steps = saved ? [] : scenario.before;
+    const steps = scenario.before.slice(saved ? savedSteps : 0);
     const { variables, isRestorable } = await runSetup(deployment, planned.scenario, steps, saved);
     if (steps.length > 0 && deployment.sandbox.broker) await delay(10).then(() => deployment.untilDrained());
     // A setup request may still release a lock after it has responded.

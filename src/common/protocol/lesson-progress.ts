@@ -54,6 +54,8 @@ export const learning = v.looseObject({
   lastLab: v.optional(v.string()),
   /** Whether the learner follows the core path, which determines the next lab. */
   corePath: v.optional(v.boolean()),
+  /** Whether the learner has recorded a service and got its report. */
+  hasRecorded: v.optional(v.boolean()),
   /** By incident ID for `solved`, and by `<id>#<language>` for the rest. See `progressIn`. */
   incidents: v.optional(v.pipe(notArray, v.record(v.string(), v.pipe(notArray, incidentProgress)))),
   /** By lab ID. Each additional interview card has its own entry; see `cardKey`. */

@@ -108,7 +108,7 @@ function endpointResult(
   }
   const { name, error, result } = first;
   const gap = result?.search.found === false && !result.interrupted ? result.search.untriedSituations?.[0] : undefined;
-  const { en, 'zh-cn': zh } = error ?? gap ?? (result ? summaryOf(result) : text('It did not run.', '没有运行。'));
+  const { en, 'zh-cn': zh } = error ?? gap ?? (result ? summaryOf(result) : text('It has not run.', '尚未运行。'));
   const passed = own.length - open.length;
   const reason = text(
     `${passed} of ${counted(own.length, 'scenario')} passed. "${name}": ${en}`,

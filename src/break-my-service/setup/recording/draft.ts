@@ -4,7 +4,7 @@ import type { AppFaultKind } from '../../../common/protocol/app/cases.ts';
 import { hideCredentials, secretNamer, type VariableFor } from '../init/requests/hide-credentials.ts';
 import { isExampleScenario } from '../init/scaffold.ts';
 import type { JsonSource } from '../service-file/app-file-error.ts';
-import type { OutcomeRule, Scenario } from '../service-file/config.ts';
+import type { Scenario } from '../service-file/config.ts';
 import type { JsonEdit } from '../service-file/edit.ts';
 import { parseExact } from '../service-file/exact-json.ts';
 import { resolveScenario } from '../service-file/resolve.ts';
@@ -44,7 +44,7 @@ export class Draft {
     this.#nameSecret = secretNamer(this.#secrets, new Map(storedValues), variablesUnder(this.#file));
   }
 
-  /** Whether a new rule for `outcome` could change the result of a scenario that the user has written. */
+  /** Whether a new `outcome` or `ignore` could change the result of a scenario that the user has written. */
   get hasOwnScenarios(): boolean {
     return Object.values(this.#file.scenarios ?? {}).some(
       (one) => !isExampleScenario(one) && resolveScenario(this.#file, withUserSteps({}, '', one)).canFailBuild,
@@ -64,7 +64,7 @@ export class Draft {
   }
 
   /** Only adds to the file, apart from the example of `dlab init`. A scenario whose name or steps it has is omitted. */
-  finish(outcome: OutcomeRule | undefined): { edits: JsonEdit[]; added: string[]; secrets: Secrets } {
+  finish(settings: Pick<WrittenFile, 'outcome' | 'ignore'>): { edits: JsonEdit[]; added: string[]; secrets: Secrets } {
     const { users: earlier = {}, scenarios: existing = {} } = this.#file;
     let users: Users = { ...earlier };
     const scenarios: Record<string, WrittenScenario> = {};
@@ -78,7 +78,9 @@ export class Draft {
     }
     const added = Object.keys(scenarios);
     const edits: JsonEdit[] = [
-      ...(outcome ? [{ path: ['outcome'], value: outcome, before: 'scenarios' }] : []),
+      ...Object.entries(settings).flatMap(([name, value]) =>
+        value ? { path: [name], value, before: 'scenarios' } : [],
+      ),
       ...(this.#file.users ? [] : [{ path: ['users'], value: {}, before: 'scenarios' }]),
       ...Object.entries(users).flatMap(([user, value]): JsonEdit[] => {
         const steps = Object.entries(value.steps ?? {}).filter(([name]) => !earlier[user]?.steps?.[name]);

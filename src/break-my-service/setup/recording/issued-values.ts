@@ -125,7 +125,8 @@ export class IssuedValues {
       const affinity = words.filter((word) => related.includes(word)).length;
       if (tables.length === 0 || isOther || (affinity === 0 && own.length > 0)) return [];
       const hasAdded = tables.some((table) => exchange.inserted.includes(table));
-      const label = own.length > 0 && place !== 'path' ? name : `${/([^_.]+?)(?:(?<!s)s)?$/.exec(tables[0] ?? '')?.[1]}Id`;
+      const label =
+        own.length > 0 && place !== 'path' ? name : `${/([^_.]+?)(?:(?<!s)s)?$/.exec(tables[0] ?? '')?.[1]}Id`;
       return {
         source: { ...source, name: label },
         score: 4 * affinity + (source.step.user === user ? 2 : 0) + (hasAdded ? 5 : 0),

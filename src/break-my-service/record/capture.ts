@@ -37,6 +37,9 @@ export class Capture {
   /** By position, so that the variants of a step have its data too. */
   readonly #details: { readonly use: DataUse; readonly response: HttpResponse }[] = [];
   readonly #endpoints = new Set<string>();
+  /** The responses to writes, by the rule that they suggest. */
+  readonly #byOutcome = new Map<string, HttpResponse[]>();
+  #rule: OutcomeRule | undefined;
   #seen: SeenRequest[] = [];
 
   constructor(sandbox: AppSandbox) {
@@ -49,14 +52,25 @@ export class Capture {
 
   /** The rule that most responses to writes follow. A refused request may write too, for example to count the attempt. */
   get outcome(): OutcomeRule | undefined {
-    const responses = this.#details.flatMap(({ use, response }) =>
-      use.writes.length > 0 && !looksRefused(response) ? response : [],
-    );
-    const groups = Map.groupBy(responses, (response) => JSON.stringify(inferOutcome([response])));
-    const [usual = []] = [...groups.values()].sort((a, b) => b.length - a.length);
-    const rule = inferOutcome(usual);
+    const [usual = []] = [...this.#byOutcome.values()].sort((a, b) => b.length - a.length);
+    const rule = inferOutcome(usual.slice(0, 1));
     // Such a rule would reject every response with other content.
     return rule?.success['$'] === undefined ? rule : undefined;
+  }
+
+  /** The answer can change, because later responses can show how the service reports a failure. */
+  #successTest(response: HttpResponse): () => boolean {
+    const known = new Map<string, boolean>();
+    return () => {
+      const rule = this.#rule;
+      const key = JSON.stringify(rule);
+      if (!known.has(key))
+        known.set(
+          key,
+          (withOutcome(response, rule).status ?? 500) < 400 && (rule !== undefined || !looksRefused(response)),
+        );
+      return known.get(key) === true;
+    };
   }
 
   useOf(step: RecordedStep): DataUse {
@@ -100,9 +114,13 @@ export class Capture {
     if (raw.method === 'OPTIONS' || isEmpty) return false;
     const request = toAppRequest(isText ? raw : { ...raw, body: undefined });
     const endpoint = credentials.text(endpointOf(request));
-    const { status = 500 } = withOutcome(response, app.config.outcome);
-    const isSuccess = status < 400 && (app.config.outcome !== undefined || !looksRefused(response));
     const use = dataUseOf(commands, endpoint);
+    if (use.writes.length > 0 && (response.status ?? 500) < 300 && !looksRefused(response)) {
+      const key = JSON.stringify(inferOutcome([response]));
+      this.#byOutcome.set(key, [...(this.#byOutcome.get(key) ?? []), response]);
+    }
+    this.#rule = app.config.outcome ?? this.outcome;
+    const succeeded = this.#successTest(response);
     const subjectsOf = (some: DataUse['writes']): string[] =>
       some.flatMap(({ command }) => command.statement.subjects.slice(0, 1));
     const stored = commands.flatMap(({ command: { operation, key, args, connection, statement } }) =>
@@ -115,11 +133,11 @@ export class Capture {
     if (isText && this.#details.length < maxRecorded) {
       const used = use.commands.flatMap(({ command }) => command.statement.subjects);
       const [changed, inserted] = [subjectsOf(use.writes), subjectsOf(use.writes.filter(isInsert))];
-      step = this.recording.add({ request, response, isSuccess, used, changed, inserted, stored });
+      step = this.recording.add({ request, response, succeeded, used, changed, inserted, stored });
       this.#details.push({ use, response });
     } else if (writes.length > 0 && !(isText && this.#endpoints.has(endpoint)))
       this.omitted.set(endpoint, isText ? tooLate : notText);
-    if (writes.length > 0 && isSuccess) this.#endpoints.add(step?.endpoint ?? endpoint);
+    if (writes.length > 0 && succeeded()) this.#endpoints.add(step?.endpoint ?? endpoint);
     if (commands.length === 0 && isRead) return false;
     const number = (this.#seen.at(-1)?.number ?? 0) + 1;
     const user = step?.user === guest ? undefined : step?.user;
@@ -128,7 +146,7 @@ export class Capture {
       endpoint,
       user,
       status: response.status,
-      isRefused: !isSuccess,
+      isRefused: !succeeded(),
       writes: credentials.json(writes),
     };
     this.#seen = [...this.#seen.slice(1 - maxShown), seen];

@@ -39,7 +39,7 @@ function operationsOf(capture: Capture): Operation[] {
   const byEndpoint = Map.groupBy(capture.recording.steps, ({ endpoint }) => endpoint);
   return [...byEndpoint].flatMap(([endpoint, steps]) => {
     const labels = (step: RecordedStep): string[] => labelsOf(capture.useOf(step));
-    const successes = steps.filter(({ exchange }) => exchange.isSuccess);
+    const successes = steps.filter(({ exchange }) => exchange.succeeded());
     const writers = successes.filter((step) => labels(step).length > 0);
     const refused = successes.length > 0 || /^(GET|HEAD) /.test(endpoint) ? [] : steps;
     // A request that makes some of another's writes is the same operation.
@@ -159,7 +159,7 @@ async function raceWithCopies(
   if (request.isLogin || request.user === guest) return;
   const theirs = requests.filter(({ user }) => user !== request.user && user !== guest).slice(0, 1);
   const others = capture.recording.steps.filter(
-    (step) => ![request.user, guest].includes(step.user) && !step.isLogin && step.exchange.isSuccess,
+    (step) => ![request.user, guest].includes(step.user) && !step.isLogin && step.exchange.succeeded(),
   );
   const copy = [...theirs, ...others.slice(-1)].slice(0, 1).map((other) => sentBy(request, other));
   const differs = (one: RecordedStep): boolean => JSON.stringify(one.step) !== JSON.stringify(request.step);

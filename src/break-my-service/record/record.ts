@@ -54,14 +54,17 @@ export async function record(
   const ignore = routine.length > 0 ? [...config.ignore, ...routine] : undefined;
   if (ignore) Object.assign(config, { ignore });
   const trials = new Trials(deployment, behavior, capture, draft);
-  const { untested, notes } = await generate({ capture, trials, draft, language, progress }).finally(() =>
-    trials.close(),
-  );
+  // A cancellation must not cost the user the scenarios so far.
+  const generated = await generate({ capture, trials, draft, language, progress })
+    .catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error)))
+    .finally(() => trials.close());
+  const { untested = [], notes = [] } = generated ?? {};
   const { edits, added, secrets } = draft.finish({ outcome, ignore });
   if (ignore) notes.push(ignored(routine));
   const stored = await readSecrets(app.path);
   await addSecrets(app.path, new Map([...secrets].filter(([name]) => !stored.has(name))));
   if (edits.length > 0) await editJsonFile(app.path, edits);
+  signal.throwIfAborted();
   notes.push(...(await saveProposals(sandbox)));
   const saved = await readApp(app.root, app.path);
   Object.assign(app, { json: saved.json });

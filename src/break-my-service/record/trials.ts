@@ -171,7 +171,7 @@ export class Trials {
     const isRaced = (step: RecordedStep): boolean => raced.some(({ position }) => position === step.position);
     const writers = recording.steps.filter(
       (step) =>
-        step.exchange.isSuccess &&
+        step.exchange.succeeded() &&
         !endsSession.test(step.endpoint) &&
         !isRaced(step) &&
         (!step.isLogin || recording.loginOf(step.user).includes(step)),

@@ -127,11 +127,16 @@ function notesOf(scenarios: readonly ReportedScenario[]): Text[] {
 }
 
 export function serviceReportOf(scenarios: readonly ReportedScenario[], recording?: RecordingResult): ServiceReport {
+  // A request that races with itself is the simplest evidence.
   const failed = scenarios
     .flatMap((one): Failed | [] =>
       one.result?.search.found && !isUnconfirmed(one.result) ? { ...one, verdict: one.result.search.verdict } : [],
     )
-    .sort((a, b) => damages.indexOf(damageOf(a.verdict)) - damages.indexOf(damageOf(b.verdict)));
+    .sort(
+      (a, b) =>
+        damages.indexOf(damageOf(a.verdict)) - damages.indexOf(damageOf(b.verdict)) ||
+        a.endpoints.length - b.endpoints.length,
+    );
   const findings = Array.from(Map.groupBy(failed, ({ name, verdict }) => causeOf(name, verdict)).values(), findingOf);
   const tested = [...new Set(scenarios.flatMap(({ endpoints }) => endpoints))].map((name) => ({
     name,

@@ -17,7 +17,7 @@ function shop() {
     return recording.add({
       request,
       response,
-      isSuccess: true,
+      succeeded: () => true,
       used: [...used, ...inserted],
       changed: inserted,
       inserted,
@@ -94,6 +94,13 @@ describe('a recording', () => {
     const { step, uses } = sentBy(alignedWith(cancel, pay), pay);
     assert.deepEqual(step, { ...pay.step, send: pay.step.send.replace('pay', 'cancel') });
     assert.deepEqual(new Set(uses), new Set(pay.uses));
+  });
+
+  it('skips a login with a wrong password', () => {
+    const { add, logIn, recording } = shop();
+    add({ send: 'POST /login', json: { username: 'ann', password: 'wrong' } }, { code: 7 });
+    logIn('ann')('POST /cart');
+    assert.deepEqual(recording.loginOf('ann'), [recording.steps[1]]);
   });
 
   it('separates GraphQL operations', () => {

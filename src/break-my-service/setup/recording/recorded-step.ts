@@ -9,7 +9,7 @@ export const guest = 'guest';
 export interface Exchange {
   readonly request: AppRequest;
   readonly response: { readonly headers: IncomingHttpHeaders; readonly body: string };
-  readonly isSuccess: boolean;
+  succeeded(): boolean;
   /** The tables and keys that it used, those that it changed, and the tables to which it added rows. */
   readonly used: readonly string[];
   readonly changed: readonly string[];

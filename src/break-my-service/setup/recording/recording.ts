@@ -32,13 +32,17 @@ export class Recording {
 
   /** The users whose requests have succeeded. */
   get users(): string[] {
-    return [...new Set(this.steps.flatMap(({ user, exchange }) => (exchange.isSuccess && user !== guest ? user : [])))];
+    return [
+      ...new Set(this.steps.flatMap(({ user, exchange }) => (exchange.succeeded() && user !== guest ? user : []))),
+    ];
   }
 
   /** Returns the steps that register and log in a user. */
   loginOf(user: string): RecordedStep[] {
-    const all = this.steps.filter((step) => step.isLogin && step.user === user && step.exchange.isSuccess);
-    return all.filter((step) => step === all.find(({ endpoint }) => endpoint === step.endpoint));
+    const all = this.steps.filter((step) => step.isLogin && step.user === user && step.exchange.succeeded());
+    // A wrong password can look like a success, but issues nothing.
+    const ranked = [...all.filter((step) => this.#links.some(({ source }) => source === step)), ...all];
+    return all.filter((step) => step === ranked.find(({ endpoint }) => endpoint === step.endpoint));
   }
 
   add(exchange: Exchange): RecordedStep {
@@ -73,7 +77,7 @@ export class Recording {
       user,
       isLogin: !!account,
     };
-    if (account && exchange.isSuccess) for (const { value } of presented) this.#logins.set(value, step);
+    if (account && exchange.succeeded()) for (const { value } of presented) this.#logins.set(value, step);
     this.steps.push(step);
     this.#issued.add(step);
     return step;
@@ -122,7 +126,9 @@ export class Recording {
 
   #linkTo({ step, selector, name }: Source, field: Field): Link {
     // A scenario logs in only once.
-    const source = (step.isLogin && this.loginOf(step.user).find(({ endpoint }) => endpoint === step.endpoint)) || step;
+    const isAlike = (one: RecordedStep): boolean =>
+      one.isLogin && one.user === step.user && one.endpoint === step.endpoint;
+    const source = (step.isLogin && this.#links.find((one) => isAlike(one.source))?.source) || step;
     const known = this.#links.find((one) => one.source === source && one.selector === selector);
     if (known) return known;
     const label =

@@ -15,13 +15,13 @@ export interface DataUse {
 
 export const isInsert = ({ command }: Use): boolean => command.statement.label.startsWith('INSERT ');
 
-/** Omits sessions, locks and logs, which most requests use, and the cache entries that a GET stores. */
+/** Omits sessions, locks, logs and caches, which most requests use. A key that a GET stores is probably a cached copy. */
 export function dataUseOf(all: readonly Use[], endpoint: string): DataUse {
   const commands = all.filter(({ command: { key, call, amqp, statement }, reply }) => {
     if (!reply || reply.error || statement.role === 'setup') return false;
     if (call ?? amqp) return !amqp || amqp.message !== undefined;
     return statement.subjects.some((name) =>
-      key === undefined ? !isBookkeeping(name.toLowerCase()) : !isBookkeepingKey(name),
+      key === undefined ? !isBookkeeping(name.toLowerCase()) : !isBookkeepingKey(name) && !/cache/i.test(name),
     );
   });
   const writes = commands.filter(({ command: { key, operation, statement }, reply }) => {

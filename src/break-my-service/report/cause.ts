@@ -59,7 +59,11 @@ function commandCause(calls: Calls, race: Race | undefined): Cause {
   const isInterleaving = isPause(kind);
   const forbidden =
     violation?.kind === 'failOn' ? warnings.find(({ name }) => name === violation.invariant) : undefined;
-  const warning = forbidden?.lesson ? forbidden : warnings.find(({ name }) => isInterleaving && adviceByWarning[name]);
+  const warning = forbidden?.lesson
+    ? forbidden
+    : warnings.find(
+        ({ name }) => isInterleaving && adviceByWarning[name] && !(name.startsWith('released-') && hasOneLocker(run)),
+      );
   const last = writes.applied.findLast((write) => writes.isSuspect(write));
   const cited = cite({ fault: first?.step, last: last === first?.step ? undefined : last });
   if (warning) {
@@ -83,6 +87,13 @@ function commandCause(calls: Calls, race: Race | undefined): Cause {
   if (first?.step.outlives) return { cited, ...cause, remedy: 'earlyResponse' };
   const failed = forbidden && run.steps.find(({ attempt, after, reply }) => attempt && after && reply?.error);
   return cause ?? { cited: failed ? cite({ conflict: conflictOf(failed, run.steps), failed }) : cited };
+}
+
+/** A later release cannot stop a request that never asks for the lock. */
+function hasOneLocker({ steps, attempts }: RecordedRun): boolean {
+  const locks = steps.flatMap(({ acquired = [] }) => acquired);
+  const lockers = steps.filter(({ acquired, command: { key } }) => acquired?.length || (key && locks.includes(key)));
+  return attempts.length > 1 && new Set(lockers.map(({ parent }) => parent)).size === 1;
 }
 
 /** Returns whether a command handles a message that was sent before a time skip, but that only the skip released. */

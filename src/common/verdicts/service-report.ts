@@ -5,7 +5,7 @@ import { type AppSearchResult, isUnconfirmed } from '../protocol/app/results.ts'
 import type { ReportedFinding, ServiceReport } from '../protocol/app/service-report.ts';
 import type { Verdict } from '../protocol/history.ts';
 import { counted, joinTexts, type Text, text } from '../text/text.ts';
-import { knownLabel, reviewLabel } from './finding-text.ts';
+import { knownLabel, reviewLabel, unconfirmedNotice } from './finding-text.ts';
 import { headlineOf } from './headline.ts';
 import { outcomeOf, summaryOf } from './service-searches.ts';
 import { resultLabels } from './three-results.ts';
@@ -62,6 +62,10 @@ function damageOf({ name, finding }: Verdict): Damage {
   return finding?.damage ?? (name === 'forbidden-warning' ? 'errors' : finding?.proposed ? 'amounts' : 'invariant');
 }
 
+/** A cancellation can come between a failed run and its replays. */
+const lacksReplay = (result: AppSearchResult): boolean =>
+  isUnconfirmed(result) || (result.search.found && result.interrupted === true && !result.search.playbacks?.failed);
+
 function findingOf(same: readonly Failed[]): ReportedFinding {
   const { verdict } = same[0] as Failed;
   const { finding, diagnosis, line } = verdict;
@@ -108,7 +112,10 @@ function endpointResult(
   }
   const { name, error, result } = first;
   const gap = result?.search.found === false && !result.interrupted ? result.search.untriedSituations?.[0] : undefined;
-  const { en, 'zh-cn': zh } = error ?? gap ?? (result ? summaryOf(result) : text('It has not run.', '尚未运行。'));
+  const { en, 'zh-cn': zh } =
+    error ??
+    gap ??
+    (!result ? text('It has not run.', '尚未运行。') : lacksReplay(result) ? unconfirmedNotice : summaryOf(result));
   const passed = own.length - open.length;
   const reason = text(
     `${passed} of ${counted(own.length, 'scenario')} passed. "${name}": ${en}`,
@@ -130,7 +137,7 @@ export function serviceReportOf(scenarios: readonly ReportedScenario[], recordin
   // A request that races with itself is the simplest evidence.
   const failed = scenarios
     .flatMap((one): Failed | [] =>
-      one.result?.search.found && !isUnconfirmed(one.result) ? { ...one, verdict: one.result.search.verdict } : [],
+      one.result?.search.found && !lacksReplay(one.result) ? { ...one, verdict: one.result.search.verdict } : [],
     )
     .sort(
       (a, b) =>

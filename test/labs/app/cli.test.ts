@@ -31,6 +31,16 @@ describe('dlab break --app', function () {
     await symlink(join(root, 'node_modules'), folder.path('node_modules'), 'junction');
   }
 
+  itInFullSuite('does not blame an early release if the other request takes no lock', async () => {
+    await copyShop();
+    const app = JSON.parse(await readFile(folder.path('shop/buggy.app.json'), 'utf8'));
+    const { 'two orders': orders, 'flash sale': sale } = app.scenarios;
+    app.scenarios = { mixed: { ...orders, together: [sale.together[0], orders.together[1]], faults: ['pause'] } };
+    await folder.write('shop/buggy.app.json', JSON.stringify(app));
+    const { statements } = JSON.parse((await breakShop('--json')).out);
+    assert.deepEqual(statements.map(({ role }) => role).slice(0, 2), ['check', 'missed']);
+  });
+
   it("finds the Express sample's bugs from its parent folder, and replays them until they are fixed", async () => {
     await copyShop();
     const search = await breakShop('--json', '--html', 'finding.html');

@@ -94,7 +94,7 @@ describe('dlab record', function () {
     assert.match(faultOf('POST /coupons twice'), /needs two instances/);
     assert.doesNotMatch(faultOf('POST /gifts by two users'), /needs two instances/);
     const { users, scenarios } = file();
-    assert.deepEqual(scenarios['POST /coupons twice'].before, ['ann: POST /coupons', 'ann: POST /coupons']);
+    assert.deepEqual(scenarios['POST /coupons twice'].before, ['ann: POST /coupons (2 times)']);
     assert.deepEqual(users.ann.headers, { authorization: `Bearer ${variable('ann_token')}` });
     assert.equal(users.ann.steps['POST /orders/*/pay'].send, `POST /orders/${variable('ann_orderId')}/pay`);
     for (const written of [read('app.json'), read('report.html'), JSON.stringify(lines)])

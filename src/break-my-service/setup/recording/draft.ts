@@ -10,7 +10,7 @@ import { parseExact } from '../service-file/exact-json.ts';
 import { resolveScenario } from '../service-file/resolve.ts';
 import type { AppRequest, AppUser, ScenarioStep, WrittenFile, WrittenScenario } from '../service-file/schema.ts';
 import type { Secrets } from '../service-file/secrets-file.ts';
-import { withUserSteps } from '../service-file/users.ts';
+import { withRepetitions, withUserSteps } from '../service-file/users.ts';
 import { storedValues, variablesUnder } from '../service-file/variables.ts';
 import { guest, inOrder, type Link, type Plan, type RecordedStep, sourcesOf } from './recorded-step.ts';
 import type { Recording } from './recording.ts';
@@ -117,7 +117,7 @@ export class Draft {
       return `${user}: ${name}`;
     };
     const steps = before.filter((step) => !implied.includes(step)).map(reference);
-    return { ...(steps.length > 0 && { before: steps }), together: together.map(reference) };
+    return { ...(steps.length > 0 && { before: withRepetitions(steps) }), together: together.map(reference) };
   }
 
   /** A login includes what it needs from anonymous requests, such as a captcha or a CSRF token. */

@@ -11,13 +11,23 @@ type Entry = NonNullable<WrittenScenario['before']>[number];
 /** A step, and where the file defines it. */
 type Placed = { readonly step: Exclude<Entry, string>; readonly path: JsonPath };
 
+/** Matches the end of a reference such as 'ann: POST /orders (9 times)'. */
+const repetition = / \(([1-9]\d?) times\)$/;
+
+/** Writes a run of equal references once. */
+export const withRepetitions = (references: readonly string[]): string[] =>
+  references.flatMap((one, i) => {
+    const count = [...references.slice(i), ''].findIndex((other) => other !== one);
+    return references[i - 1] === one ? [] : count > 1 ? `${one} (${count} times)` : one;
+  });
+
 function lookUp(users: Users, reference: string): { user: string; step: ScenarioStep; path: JsonPath } | undefined {
-  const [, user = '', name = ''] = patterns.userStep.exec(reference) ?? [];
+  const [, user = '', name = ''] = patterns.userStep.exec(reference.replace(repetition, '')) ?? [];
   const { steps = {}, headers } = users[user] ?? {};
   const found = Object.hasOwn(steps, name) ? steps[name] : undefined;
   if (!found) return undefined;
   const withHeaders = 'send' in found && headers ? { ...found, headers: { ...headers, ...found.headers } } : found;
-  return { user, step: { name: reference, ...withHeaders }, path: ['users', user, 'steps', name] };
+  return { user, step: { name: `${user}: ${name}`, ...withHeaders }, path: ['users', user, 'steps', name] };
 }
 
 function placedSteps(users: Users, name: string, scenario: WrittenScenario): Record<'before' | 'together', Placed[]> {
@@ -34,7 +44,8 @@ function placedSteps(users: Users, name: string, scenario: WrittenScenario): Rec
       loggedIn.add(user);
       // One step can prepare some scenarios, and race in others.
       const { save: _save, expect: _expect, perInstance: _perInstance, ...request } = step;
-      lists[list].push({ step: list === 'together' ? request : step, path });
+      const times = Number(repetition.exec(String(entry))?.[1] ?? 1);
+      lists[list].push(...Array<Placed>(times).fill({ step: list === 'together' ? request : step, path }));
     }
   }
   return lists;

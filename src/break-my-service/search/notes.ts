@@ -28,7 +28,7 @@ export async function notesOnPass(runner: ScenarioRunner): Promise<Text[]> {
   return [
     unread.length > 0 && text(`No query checks the changes to ${names.en}.`, `没有查询检查 ${names['zh-cn']} 的改动。`),
     calls.length > 0 && text(`No invariant counts ${list.en}.`, `没有不变量统计 ${list['zh-cn']}。`),
-    hasOneUser(together) && !hasTwoUsers && oneUser,
+    hasOneUser(together) && !hasTwoUsers && !deployment.scenario(name).proposesSerial && oneUser,
     await unreachedLimit(runner),
   ].flatMap((note) => note || []);
 }

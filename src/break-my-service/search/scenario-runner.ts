@@ -221,7 +221,8 @@ export class ScenarioRunner implements SerialRunner {
     if (known) return known;
     const missing = kinds.length > 0 ? (this.#serialOrders?.missing ?? []) : [];
     if (missing.length > 0) await this.recover();
-    for (const order of missing) await this.serial(order, undefined);
+    for (const one of missing)
+      this.#serialOrders?.learn(await this.#execute({ ...planned, oneInstance: undefined, ...one, faults: [] }, {}));
     // The next kind of fault can replace a process, and with it the evidence that its memory affected earlier runs.
     const phase = kinds.includes('crash') ? 'crash' : kinds.some((kind) => kind !== 'pause') ? 'damage' : this.#phase;
     if (phase !== this.#phase || condition.health === 'suspect' || !mayBeCold)
@@ -234,7 +235,7 @@ export class ScenarioRunner implements SerialRunner {
     if (mayUseSpare) this.#stockSpares();
     if (mayUseSpare && kinds.includes('crash') && !crashesCallee) await deployment.untilSpareIsReady();
     const run = await this.#execute(planned, { mayUseSpare }, onFailure);
-    if (run.violation?.kind === 'serial' && this.#serialOrders?.doubt()) {
+    if (run.violation?.kind === 'serial' && this.#serialOrders?.doubt(planned)) {
       const again = await this.run(planned);
       return this.#serialOrders?.differenceOf(run.stage, []) ? afterRepeat(run, again) : again;
     }

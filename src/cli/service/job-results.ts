@@ -120,10 +120,10 @@ export class JobResults {
   }
 
   /** The evidence for a cause is printed once. The report gives the reasons for the other results. */
-  #brief(result: Result, { search, scenario }: AppSearchResult): Result {
-    const cause = search.found ? causeOf(scenario, search.verdict) : undefined;
+  #brief(result: Result, search: AppSearchResult): Result {
+    const cause = causeOf(search);
     const first = cause && this.#causes.get(cause);
-    if (cause && !first) this.#causes.set(cause, scenario);
+    if (cause && !first) this.#causes.set(cause, search.scenario);
     const same = first && text(`It has the same cause as "${first}".`, `原因与“${first}”相同。`)[language];
     const isBrief = first || (result.status === 'passed' && !this.#values.strict);
     return isBrief

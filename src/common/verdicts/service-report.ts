@@ -1,4 +1,5 @@
 /** Builds and words the report on a service: its findings by damage, and the result of each endpoint. */
+import { type AppFaultKind, isPause } from '../protocol/app/cases.ts';
 import { type Damage, damages } from '../protocol/app/evidence.ts';
 import type { RecordingResult } from '../protocol/app/recording.ts';
 import { type AppSearchResult, isUnconfirmed } from '../protocol/app/results.ts';
@@ -49,12 +50,18 @@ export function reportTotals({ findings, endpoints }: ServiceReport): Text {
   );
 }
 
-/** Findings have one cause if they blame the same source line or, without lines, the same statement of a request. */
-export function causeOf(scenario: string, { line, guilty, finding }: Verdict): string {
+/**
+ * Findings have one cause if they blame the same source line or, without lines, the same statement of a request. A race
+ * and a failed command need different fixes.
+ */
+export function causeOf({ scenario, search }: AppSearchResult): string | undefined {
+  if (!search.found) return undefined;
+  const { line, guilty, finding } = search.verdict;
   const blamed = finding?.statements?.find(({ op }) => op === guilty);
-  const shape =
-    blamed && `${blamed.request?.replace(/^\S+: | \(\d+\)$/g, '')} ${blamed.text.replace(/'[^']*'|\d+/g, '?')}`;
-  return line ? `${line.file}:${line.line}` : (shape ?? scenario);
+  const request = blamed?.request?.replace(/^\S+: | \(\d+\)$/g, '');
+  const shape = blamed && `${request} ${blamed.text.replace(/'[^']*'|\d+/g, '?')}`;
+  const isRace = search.faults?.every(({ kind }) => isPause(kind as AppFaultKind));
+  return `${isRace} ${line ? `${line.file}:${line.line}` : (shape ?? scenario)}`;
 }
 
 /** A proposal that is not about the serial orders concerns a stock, a balance or a charge. */
@@ -144,7 +151,7 @@ export function serviceReportOf(scenarios: readonly ReportedScenario[], recordin
         damages.indexOf(damageOf(a.verdict)) - damages.indexOf(damageOf(b.verdict)) ||
         a.endpoints.length - b.endpoints.length,
     );
-  const findings = Array.from(Map.groupBy(failed, ({ name, verdict }) => causeOf(name, verdict)).values(), findingOf);
+  const findings = Array.from(Map.groupBy(failed, ({ result }) => result && causeOf(result)).values(), findingOf);
   const tested = [...new Set(scenarios.flatMap(({ endpoints }) => endpoints))].map((name) => ({
     name,
     ...endpointResult(

@@ -116,9 +116,9 @@ describe('dlab record', function () {
 
   itInFullSuite('passes a correct service under every fault, with its sessions in Redis', async () => {
     await describeService({ FIXED: '1' });
-    const { code, out, err } = await dlab('record', ...client('orders', 'coupons', 'gifts'));
+    const { code, out, err } = await dlab('record', ...client('orders', 'coupons', 'gifts', 'notes'));
     assert.equal(code, 0, out + err);
-    assert.match(out, /0 findings\. 7 endpoints: 0 failed, 0 not tested, 7 passed\./);
+    assert.match(out, /0 findings\. 8 endpoints: 0 failed, 0 not tested, 8 passed\./);
     assert.ok(out.lastIndexOf(' twice\n') < out.indexOf(' under faults\n'));
   });
 

@@ -103,6 +103,12 @@ describe('a recording', () => {
     assert.deepEqual(recording.loginOf('ann'), [recording.steps[1]]);
   });
 
+  it('gives an idempotency key a new value in each run', () => {
+    const key = '3f2b8c1e-7a4d-4e9b-9c55-';
+    const { step } = shop().add({ send: 'POST /pay', headers: { 'Idempotency-Key': `${key}0123456789ab` } });
+    assert.deepEqual(step.headers, { 'Idempotency-Key': key + variable('run') });
+  });
+
   it('separates GraphQL operations', () => {
     assert.equal(
       endpointOf({ send: 'POST /graphql?x=1', json: { query: 'mutation Pay($id: ID!) { paid: payOrder(id: $id) }' } }),

@@ -73,6 +73,9 @@ const isRepeat = ({ together }: Scenario, order: readonly number[]): boolean => 
   return earlier.includes(last) && namesOneThing.test(contentOf(together[last - 1] as HttpRequest));
 };
 
+/** Matches a table such as 'transaction_category', whose rows are not charges. */
+const describesCharges = /_(categor(y|ies)|tags?|types?|templates?|methods?|settings?)$/i;
+
 export const isCharge = (name: string): boolean =>
   /pay|charge|refund|debit|credit|capture|transfer|transaction|ledger|bill|stripe|bank|psp|wallet|balance|money|amount|points|funds|cents|\borders?\W*$/i.test(
     name,
@@ -104,6 +107,7 @@ export function repeatedCharges({ name, columns, samples }: SampledTable, scenar
     const series =
       use === 'range' &&
       !followsCount &&
+      !describesCharges.test(name) &&
       isCharge(expression === 'count(*)' ? name : expression) &&
       seriesOf(measure, samples);
     const change = series && withoutRepeats(series.changes, samples, scenario);

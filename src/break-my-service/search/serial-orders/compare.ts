@@ -14,6 +14,8 @@ export interface Outcome {
   /** In the order in which the requests started. */
   readonly answers: readonly Answer[];
   readonly changes: readonly Change[];
+  /** Whether one instance took all requests. Its memory can then refuse or absorb a repeat. */
+  readonly isAlone?: boolean;
 }
 
 /** A change in a run and in a serial order. One of them can be missing. */
@@ -42,7 +44,7 @@ function mismatchesOf(actual: Outcome, serial: Outcome, counts: (change: Change)
 
 /** Returns the changes that differ between two runs of one order, because they are random or depend on the time. */
 export function unstableChanges(samples: readonly Outcome[]): Change[] {
-  const groups = Map.groupBy(samples, ({ answers }) => String(answers.map(({ request }) => request)));
+  const groups = Map.groupBy(samples, ({ answers, isAlone }) => `${isAlone} ${answers.map(({ request }) => request)}`);
   return [...groups.values()].flatMap(([first, ...others]) =>
     others.flatMap((other) => mismatchesOf(first as Outcome, other, () => true).map(([a, b]) => (a ?? b) as Change)),
   );
@@ -67,6 +69,8 @@ function isHarmlessRepeat({ answers, changes }: Outcome, serial: Outcome): boole
     !changes.some(({ action, kind }) => action === 'UPDATE' && kind === 'amount')
   );
 }
+
+const isToken = ({ table, action }: Change): boolean => action === 'INSERT' && /(^|_)tokens?(_|$)/.test(table);
 
 /** A state that no serial run leaves, such as a pending order, shows that the service knows of unfinished work. */
 function hasUnusualState(actual: Outcome, samples: readonly Outcome[]): boolean {
@@ -97,7 +101,7 @@ export function differenceOf(
   const counts = (change: Change): boolean =>
     isCompared(change) &&
     !unstable.has(labelOf(change)) &&
-    !((hasError || isDisrupted) && (incidental.test(change.table) || change.isOptional)) &&
+    !((hasError || isDisrupted) && (incidental.test(change.table) || isToken(change) || change.isOptional)) &&
     (!hasError || change.kind === 'amount' || change.kind === 'count');
   const orders = [...samples, { answers: [], changes: [] }].filter(
     ({ answers }) => answers.length <= actual.answers.length,

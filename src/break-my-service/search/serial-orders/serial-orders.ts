@@ -1,4 +1,5 @@
 /** Learns the outcomes of a scenario's serial orders, which are the oracle of its `serial` invariants. */
+import type { AppCase } from '../../../common/protocol/app/cases.ts';
 import { formatList } from '../../../common/text/formatting.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import type { AppSandbox } from '../../deploy/sandbox.ts';
@@ -38,7 +39,8 @@ export class SerialOrders implements SerialCheck {
   readonly #outcomes = new WeakMap<AppStage, Outcome>();
   readonly #samples: Outcome[] = [];
   #before: { rows: Row[][]; keys: KeyRow[] } = { rows: [], keys: [] };
-  #repeats: number = repeats.first;
+  /** For each run that has differed, whether it had one instance. */
+  readonly #doubts = new Set<boolean>();
 
   private constructor(sandbox: AppSandbox, scenario: Scenario, tables: readonly Table[], runs: readonly CaseRun[]) {
     const written = runs.flatMap(({ stage }) =>
@@ -67,14 +69,19 @@ export class SerialOrders implements SerialCheck {
   }
 
   /** The orders that must still run, each as often as it is listed. */
-  get missing(): number[][] {
+  get missing(): Pick<AppCase, 'order' | 'oneInstance'>[] {
     const { together } = this.#scenario;
     const keyOf = (order: readonly number[]): string => String(order.map((request) => firstEqual(together, request)));
     const distinct = Map.groupBy(ordersOf(together.map((_, i) => i + 1)), keyOf);
-    return [...distinct].flatMap(([key, [order]]) => {
-      const known = this.#samples.filter(({ answers }) => keyOf(answers.map(({ request }) => request)) === key);
-      return Array(Math.max(0, this.#repeats - known.length)).fill(order);
-    });
+    return [...distinct].flatMap(([key, [order = []]]) =>
+      [false, ...(this.#doubts.has(true) && order.length > 1 ? [true] : [])].flatMap((isAlone) => {
+        const known = this.#samples.filter(
+          (one) => one.isAlone === isAlone && keyOf(one.answers.map(({ request }) => request)) === key,
+        );
+        const wanted = this.#doubts.has(isAlone) ? repeats.afterDifference : repeats.first;
+        return Array(Math.max(0, wanted - known.length)).fill({ order, ...(isAlone && { oneInstance: true }) });
+      }),
+    );
   }
 
   /** Why runs without a difference are not a pass. */
@@ -98,16 +105,14 @@ export class SerialOrders implements SerialCheck {
     );
   }
 
-  learn({ stage }: CaseRun): void {
+  learn({ stage, planned }: CaseRun): void {
     const outcome = this.#outcomes.get(stage);
-    if (outcome) this.#samples.push(outcome);
+    if (outcome) this.#samples.push({ ...outcome, isAlone: planned.oneInstance === true });
   }
 
-  /** Asks for more runs of each order, unless it has done so before. */
-  doubt(): boolean {
-    const isFirst = this.#repeats === repeats.first;
-    this.#repeats = repeats.afterDifference;
-    return isFirst;
+  /** Asks for more runs of each order, on as many instances as a run that has differed, unless it has done so before. */
+  doubt({ oneInstance }: AppCase): boolean {
+    return this.#doubts.size < this.#doubts.add(oneInstance === true).size;
   }
 
   async begin(): Promise<void> {

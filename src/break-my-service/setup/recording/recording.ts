@@ -27,6 +27,7 @@ export class Recording {
   readonly #typed = new Set<string>();
   /** The login at which each credential was last issued or presented. */
   readonly #logins = new Map<string, RecordedStep>();
+  readonly #requestIds = new Set<string>();
   readonly #names = new Map<string, string>();
   readonly #redisReads = new Map<string, RecordedStep>();
 
@@ -61,7 +62,7 @@ export class Recording {
     const uses = new Set<Link>();
     const request = mapFields(exchange.request, (field) => {
       const source = this.#sourceOf(field, exchange, user);
-      if (!source) return undefined;
+      if (!source) return this.#perRun(field);
       const link = this.#linkTo(source, field);
       uses.add(link);
       return savedVariable(link.variable);
@@ -85,7 +86,7 @@ export class Recording {
 
   #sourceOf(field: Field, exchange: Exchange, user: string): Source | undefined {
     const { name, value } = field;
-    if (value === '' || this.#typed.has(value)) return undefined;
+    if (value === '' || this.#typed.has(value) || this.#requestIds.has(value)) return undefined;
     // A name such as 'id' or 'code' means something else in every request.
     const isRepeated = !/^ids?$/i.test(name) && field.place !== 'path' && this.#typed.has(`${name}=${value}`);
     return (
@@ -93,6 +94,14 @@ export class Recording {
       this.#storedCode(field) ??
       (isRepeated ? undefined : this.#issued.ofShort(field, exchange, user))
     );
+  }
+
+  /** A service may remember a request's ID in memory, and would then take the next run for a repeat. */
+  #perRun({ name, value, place }: Field): string | undefined {
+    const isRequestId =
+      /idempoten/i.test(name) || (place !== 'header' && /request.?id|client.?session|nonce/i.test(name));
+    if (isRequestId && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(value)) this.#requestIds.add(value);
+    return this.#requestIds.has(value) ? value.slice(0, -12) + savedVariable('run') : undefined;
   }
 
   /** A captcha or a text message never appears in a response, so a step reads it from Redis. */

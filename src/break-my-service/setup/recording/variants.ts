@@ -16,7 +16,10 @@ function withRequest(step: RecordedStep, request: AppRequest, links: readonly Li
 /** Replaces each chosen link with the other step's link of the same kind. */
 function relinked(step: RecordedStep, other: RecordedStep, isSession: boolean): AppRequest {
   const replacementFor = (link: Link): Link =>
-    (link.isSession === isSession && other.uses.find((one) => kindOf(one) === kindOf(link))) || link;
+    (link.isSession === isSession &&
+      !other.uses.includes(link) &&
+      other.uses.find((one) => kindOf(one) === kindOf(link) && !step.uses.includes(one))) ||
+    link;
   const marks = (link: Link): string => toTemplate(savedVariable(link.variable));
   return mapStrings(step.step as AppRequest, (template) =>
     step.uses.reduce((rest, link) => rest.replaceAll(marks(link), () => marks(replacementFor(link))), template),

@@ -4,7 +4,7 @@ import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import { isDisjoint } from '../../common/sql/values.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import type { Execution } from '../run/execution.ts';
-import { isBookkeeping, isBookkeepingKey } from '../search/proposals/measures.ts';
+import { isBookkeeping, isBookkeepingKey, isCacheKey } from '../search/proposals/measures.ts';
 
 export type Use = Pick<Execution, 'command' | 'reply'>;
 
@@ -21,7 +21,7 @@ export function dataUseOf(all: readonly Use[], endpoint: string): DataUse {
     if (!reply || reply.error || statement.role === 'setup') return false;
     if (call ?? amqp) return !amqp || amqp.message !== undefined;
     return statement.subjects.some((name) =>
-      key === undefined ? !isBookkeeping(name.toLowerCase()) : !isBookkeepingKey(name) && !/cache/i.test(name),
+      key === undefined ? !isBookkeeping(name.toLowerCase()) : !isBookkeepingKey(name) && !isCacheKey(name),
     );
   });
   const writes = commands.filter(({ command: { key, operation, statement }, reply }) => {

@@ -163,13 +163,13 @@ async function raceWithCopies(
   );
   const copy = [...theirs, ...others.slice(-1)].slice(0, 1).map((other) => sentBy(request, other));
   const differs = (one: RecordedStep): boolean => JSON.stringify(one.step) !== JSON.stringify(request.step);
-  for (const rival of [...theirs, ...copy].filter(differs)) {
-    const together = [request, rival];
+  for (const peer of [...theirs, ...copy].filter(differs)) {
+    const together = [request, peer];
     // Another user's own request is tried only if it may concern the same rows.
-    if (theirs.includes(rival) && !conflict(capture.useOf(request), capture.useOf(rival))) continue;
-    const setup = await (theirs.includes(rival)
+    if (theirs.includes(peer) && !conflict(capture.useOf(request), capture.useOf(peer))) continue;
+    const setup = await (theirs.includes(peer)
       ? trials.setUp(together)
-      : trials.each([...before, ...capture.recording.loginOf(rival.user)], together));
+      : trials.each([...before, ...capture.recording.loginOf(peer.user)], together));
     if (setup.why || !isConflict(setup)) continue;
     const atLimit = [...setup.before, ...repeats];
     const isShared = repeats.length > 0 && !(await trials.each(atLimit, together)).why;

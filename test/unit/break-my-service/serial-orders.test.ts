@@ -39,6 +39,10 @@ describe('the serial orders as an oracle', () => {
     assert.deepEqual(differs(outcome([ok(1), refused(1)], ['1', '8', 'new', '1']), sales), ['UPDATE item.stock']);
   });
 
+  it('takes a success without any write for a refusal', () => {
+    assert.equal(differs(outcome([ok(1), [1, 'idle']], ['1', '9', 'new', '1']), sales), undefined);
+  });
+
   it('lets a failed request take effect wholly or not at all, or leave a state of its own', () => {
     for (const stock of ['9', '8'])
       assert.equal(differs(outcome([ok(1), failed(1)], ['1', stock, 'new', '1']), sales), undefined);

@@ -61,6 +61,8 @@ export const isBookkeepingKey = (key: string): boolean =>
   /session|(?<![a-z])lock/.test(wordsOf(key)) ||
   (/token|captcha|(?<![a-z])(?:rate|seq|id(?::?\d{6,})?$)|limit/.test(wordsOf(key)) && !spendable.test(key));
 
+export const isCacheKey = (key: string): boolean => /cache/i.test(key);
+
 /** Returns whether a column holds an amount, rather than an ID, a time or a code. */
 export const isAmount = ({ name, type, key, generated }: Column): boolean =>
   ['integer', 'decimal', 'float'].includes(type) && !key && !generated && !label.test(wordsOf(name));

@@ -5,8 +5,11 @@ import { type Change, labelOf } from './changes.ts';
 export interface Answer {
   /** The position of the first equal request in `together`. */
   readonly request: number;
-  /** After an 'error', the request may or may not have taken effect. */
-  readonly result: 'success' | 'refusal' | 'error';
+  /**
+   * After an 'error', the request may or may not have taken effect. An 'idle' one succeeded without trying to write, as
+   * a page that shows a refusal does.
+   */
+  readonly result: 'success' | 'idle' | 'refusal' | 'error';
   readonly body: string;
 }
 

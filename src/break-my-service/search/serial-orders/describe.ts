@@ -40,7 +40,7 @@ export function describeDifference(
   const valuesOf = (change: Change | undefined): string => abbreviateText(mask(change?.values.join(', ') ?? ''), 80);
   const [worst] = shown;
   const [own, other] = [actual, nearest].map((outcome, side) => {
-    const [successes, sent] = [countOf(outcome, 'success'), outcome.answers.length];
+    const [successes, sent] = [countOf(outcome, 'success') + countOf(outcome, 'idle'), outcome.answers.length];
     const { en, 'zh-cn': zh } = worst ? clauseOf(subjectOf(worst), valuesOf(worst[side])) : text('', '');
     return text(
       `${successes} of ${sent} succeeded${en && `, and ${en}`}`,

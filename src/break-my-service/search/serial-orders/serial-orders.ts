@@ -4,13 +4,15 @@ import { formatList } from '../../../common/text/formatting.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import type { AppSandbox } from '../../deploy/sandbox.ts';
 import { looksRefused } from '../../deploy/traffic/outcome.ts';
+import type { Execution } from '../../run/execution.ts';
 import { finalAttempts } from '../../run/invariants.ts';
 import type { Violation } from '../../run/record/checker.ts';
+import { requestOf } from '../../run/record/steps.ts';
 import type { CaseRun } from '../../run/run-case.ts';
 import type { AppStage, SerialCheck } from '../../run/stage.ts';
 import type { Scenario } from '../../setup/service-file/config.ts';
 import { firstEqual } from '../../setup/service-file/equal-requests.ts';
-import type { Row } from '../proposals/measures.ts';
+import { isBookkeepingKey, isCacheKey, type Row } from '../proposals/measures.ts';
 import { describeTables, maxRows, readRows, type Table } from '../tables.ts';
 import { type Change, changesIn, labelOf } from './changes.ts';
 import { type Answer, differenceOf, type Outcome, unstableChanges } from './compare.ts';
@@ -143,6 +145,11 @@ export class SerialOrders implements SerialCheck {
 }
 
 function answersIn(stage: AppStage, { together }: Scenario): Answer[] {
+  const isWrite = ({ after, command: { key, statement } }: Execution): boolean =>
+    after !== undefined &&
+    statement.role === 'write' &&
+    !(key !== undefined && (isBookkeepingKey(key) || isCacheKey(key)));
+  const writers = new Set(stage.trace.steps.filter(isWrite).map(requestOf));
   const started = stage.trace.attempts.map(({ request }) => request);
   return finalAttempts(stage)
     .sort((a, b) => started.indexOf(a.request) - started.indexOf(b.request))
@@ -155,7 +162,7 @@ function answersIn(stage: AppStage, { together }: Scenario): Answer[] {
         ((response?.failure?.httpStatus ?? status) < 500 || together[request - 1]?.mayRefuse?.includes(status));
       return {
         request: firstEqual(together, request),
-        result: isSuccess ? 'success' : isRefusal ? 'refusal' : 'error',
+        result: isSuccess ? (writers.has(request) ? 'success' : 'idle') : isRefusal ? 'refusal' : 'error',
         body,
       };
     });

@@ -58,7 +58,7 @@ const wordsIn = (text: string): string[] =>
 /** Returns a selector for a value in a page, from the text that precedes it. */
 function regexFor(body: string, value: string): string | undefined {
   const at = body.indexOf(value);
-  const prefix = body.slice(Math.max(0, at - 40), Math.max(0, at)).replace(/^.*(?:[<\n]|[\w-]{20})/s, '');
+  const prefix = body.slice(Math.max(0, at - 40), Math.max(0, at)).replace(/^.*(?:[<\n]|[\w-]{20})\s*/s, '');
   const pattern = `${prefix.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}([^\\s"'<>&;]+)`;
   return prefix && new RegExp(pattern).exec(body)?.[1] === value ? `regex:${pattern}` : undefined;
 }

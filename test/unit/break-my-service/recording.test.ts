@@ -109,6 +109,13 @@ describe('a recording', () => {
     assert.deepEqual(step.headers, { 'Idempotency-Key': key + variable('run') });
   });
 
+  it("links the user's ID in a header to the login", () => {
+    const { add } = shop();
+    add({ send: 'POST /login', json: { username: 'ann', password: 'x' } }, { id: 3, token: tokenOf('ann') });
+    const { step } = add({ send: 'POST /cart', headers: { Token: tokenOf('ann'), 'Shop-User': '3' } });
+    assert.deepEqual(step.headers, { Token: variable('ann_token'), 'Shop-User': variable('ann_id') });
+  });
+
   it('separates GraphQL operations', () => {
     assert.equal(
       endpointOf({ send: 'POST /graphql?x=1', json: { query: 'mutation Pay($id: ID!) { paid: payOrder(id: $id) }' } }),

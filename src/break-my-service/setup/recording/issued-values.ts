@@ -108,6 +108,9 @@ export class IssuedValues {
       return sources.findLast(
         (one) => !one.isSeeded && one.step.user === user && (one.name === name || value.length >= 4),
       );
+    // Some front ends repeat the user's ID in a header.
+    if (place === 'header' && /user|uid|member|account/i.test(name))
+      return sources.find(({ step, name }) => step.isLogin && step.user === user && /^(user_?|u)?id$/i.test(name));
     if (!isIdField(field) || value === '0') return undefined;
     const own = wordsIn(name);
     const words = own.length > 0 ? own : wordsIn(request.send.replace(/\?.*/, '').replace(/^\w+/, ''));

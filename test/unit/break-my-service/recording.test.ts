@@ -113,7 +113,7 @@ describe('a recording', () => {
     const { add } = shop();
     add({ send: 'POST /login', json: { username: 'ann', password: 'x' } }, { id: 3, token: tokenOf('ann') });
     const { step } = add({ send: 'POST /cart', headers: { Token: tokenOf('ann'), 'Shop-User': '3' } });
-    assert.deepEqual(step.headers, { Token: variable('ann_token'), 'Shop-User': variable('ann_id') });
+    assert.deepEqual(step.headers, { Token: variable('ann_token'), 'Shop-User': variable('ann_userId') });
   });
 
   it('separates GraphQL operations', () => {

@@ -104,13 +104,14 @@ export class IssuedValues {
     const sources = (this.#sources.get(value) ?? []).filter(
       (one) => place !== 'json' || (one.isNumber ?? false) === isNumber,
     );
+    // An invitation code comes from another user.
     if (codeName.test(name) && place !== 'path')
       return sources.findLast(
-        (one) => !one.isSeeded && one.step.user === user && (one.name === name || value.length >= 4),
+        (one) => !one.isSeeded && (value.length >= 4 || (one.name === name && one.step.user === user)),
       );
     // Some front ends repeat the user's ID in a header.
-    if (place === 'header' && /user|uid|member|account/i.test(name))
-      return sources.find(({ step, name }) => step.isLogin && step.user === user && /^(user_?|u)?id$/i.test(name));
+    const login = sources.find(({ step, name }) => step.isLogin && step.user === user && /^(user_?|u)?id$/i.test(name));
+    if (place === 'header' && /user|uid|member|account/i.test(name)) return login && { ...login, name: 'userId' };
     if (!isIdField(field) || value === '0') return undefined;
     const own = wordsIn(name);
     const words = own.length > 0 ? own : wordsIn(request.send.replace(/\?.*/, '').replace(/^\w+/, ''));

@@ -142,7 +142,7 @@ async function firstThatWorks<Option>(
 const isConflict = (setup: Setup): boolean =>
   !setup.why && conflict(setup.uses[0] as DataUse, setup.uses[1] as DataUse);
 
-/** Races a request's last success with itself, and with another user's request for the same data. */
+/** Races a request's first and last success with a copy, and with another user's request for the same data. */
 async function raceWithCopies(
   { capture, trials, draft, language }: Generator,
   { name, requests, request, before }: Tried,
@@ -151,11 +151,10 @@ async function raceWithCopies(
   const twice = await repeated(2);
   const effects = twice.some(({ why }) => why) ? twice : await repeated(maxRepeats + 1);
   const repeats: RecordedStep[] = Array(Math.max(0, effects.findIndex(({ why }) => why) - 1)).fill(request);
-  draft.add(
-    text(`${name} twice`, `${name} 发送两次`)[language],
-    { before: [...before, ...repeats], together: [request, request] },
-    raceFaults,
-  );
+  const copies = [request, request];
+  draft.add(text(`${name} twice`, `${name} 发送两次`)[language], { before, together: copies }, raceFaults);
+  const atLimit = text(`${name} twice at its limit`, `${name} 在上限处发送两次`)[language];
+  if (repeats.length > 0) draft.add(atLimit, { before: [...before, ...repeats], together: copies }, raceFaults);
   if (request.isLogin || request.user === guest) return;
   const theirs = requests.filter(({ user }) => user !== request.user && user !== guest).slice(0, 1);
   const others = capture.recording.steps.filter(
@@ -171,11 +170,11 @@ async function raceWithCopies(
       ? trials.setUp(together)
       : trials.each([...before, ...capture.recording.loginOf(peer.user)], together));
     if (setup.why || !isConflict(setup)) continue;
-    const atLimit = [...setup.before, ...repeats];
-    const isShared = repeats.length > 0 && !(await trials.each(atLimit, together)).why;
+    const exhausting = [...setup.before, ...repeats];
+    const isShared = repeats.length > 0 && !(await trials.each(exhausting, together)).why;
     return draft.add(
       text(`${name} by two users`, `${name} 由两个用户发送`)[language],
-      { before: isShared ? atLimit : setup.before, together },
+      { before: isShared ? exhausting : setup.before, together },
       raceFaults,
     );
   }

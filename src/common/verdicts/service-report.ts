@@ -57,6 +57,8 @@ export function reportTotals({ findings, endpoints }: ServiceReport): Text {
 export function causeOf({ scenario, search }: AppSearchResult): string | undefined {
   if (!search.found) return undefined;
   const { line, guilty, finding } = search.verdict;
+  // Without a fault, only the rule itself is in question.
+  if (search.faults?.length === 0) return finding?.invariant;
   const blamed = finding?.statements?.find(({ op }) => op === guilty);
   const request = blamed?.request?.replace(/^\S+: | \(\d+\)$/g, '');
   const shape = blamed && `${request} ${blamed.text.replace(/'[^']*'|\d+/g, '?')}`;

@@ -76,7 +76,7 @@ describe('dlab record', function () {
       report.findings.map(({ damage, source, scenarios }) => [damage, source, scenarios]),
       [
         ['amounts', lineOf('gift'), ['POST /gifts by two users']],
-        ['rows', lineOf('coupon'), ['POST /coupons twice']],
+        ['rows', lineOf('coupon'), ['POST /coupons twice at its limit']],
         ['values', lineOf('cancel'), ['POST /orders/*/pay with POST /orders/*/cancel']],
       ],
     );
@@ -91,10 +91,10 @@ describe('dlab record', function () {
       'POST /orders': 'passed',
     });
     const faultOf = (name) => JSON.stringify(lines.find(({ scenario }) => scenario === name).diagnosis);
-    assert.match(faultOf('POST /coupons twice'), /needs two instances/);
+    assert.match(faultOf('POST /coupons twice at its limit'), /needs two instances/);
     assert.doesNotMatch(faultOf('POST /gifts by two users'), /needs two instances/);
     const { users, scenarios } = file();
-    assert.deepEqual(scenarios['POST /coupons twice'].before, ['ann: POST /coupons (2 times)']);
+    assert.deepEqual(scenarios['POST /coupons twice at its limit'].before, ['ann: POST /coupons (2 times)']);
     assert.deepEqual(users.ann.headers, { authorization: `Bearer ${variable('ann_token')}` });
     assert.equal(users.ann.steps['POST /orders/*/pay'].send, `POST /orders/${variable('ann_orderId')}/pay`);
     for (const written of [read('app.json'), read('report.html'), JSON.stringify(lines)])

@@ -18,6 +18,7 @@ import {
   serviceOf,
 } from '../../setup/service-file/config.ts';
 import type { JsonEdit } from '../../setup/service-file/edit.ts';
+import { endpointOf } from '../../setup/service-file/endpoints.ts';
 import { proposalsOf } from '../../setup/service-file/invariant-lists.ts';
 import type { App } from '../../setup/service-file/read.ts';
 import { asWritten } from '../../setup/service-file/resolve.ts';
@@ -85,7 +86,10 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
       after: after[i] ?? [],
     })),
   }));
-  const changed = sampled.slice(0, written.length);
+  // A recording asks about each endpoint once, because a question ends the scenario before its races.
+  const asks =
+    !proposesSerial || (scenario.together.length > 1 && new Set(scenario.together.map(endpointOf)).size === 1);
+  const changed = asks ? sampled.slice(0, written.length) : [];
   const forEach = (derive: (table: SampledTable) => Derived[]): (Derived & SqlTarget)[] =>
     changed.flatMap((table) => derive(table).map((one) => ({ ...one, ...targetOf(app, table.database) })));
   const charges = forEach((table) => repeatedCharges(table, scenario));
@@ -104,7 +108,7 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const most = Math.max(...[...runs, ...baseline.runs].map(successesIn));
   const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`)[language];
   const isLimited = !proposesSerial && most > 0 && most < scenario.together.length && !baseline.runs.some(onlyQueues);
-  const limit = limitOnSuccesses(sampled, runs, scenario, successesUnder(inferred));
+  const limit = asks && limitOnSuccesses(sampled, runs, scenario, successesUnder(inferred));
   const responses = {
     ...(limit && { [deployment.sandbox.credentials.text(limit.name[language])]: `at most ${limit.most} ${status}` }),
     ...(isLimited && { [claim]: `at most ${most} ${status}` }),

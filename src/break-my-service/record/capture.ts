@@ -114,7 +114,7 @@ export class Capture {
     if (raw.method === 'OPTIONS' || isEmpty) return false;
     const request = toAppRequest(isText ? raw : { ...raw, body: undefined });
     const endpoint = credentials.text(endpointOf(request));
-    const use = dataUseOf(commands, endpoint);
+    const use = this.withoutRoutine(dataUseOf(commands, endpoint));
     if (use.writes.length > 0 && (response.status ?? 500) < 300 && !looksRefused(response)) {
       const key = JSON.stringify(inferOutcome([response]));
       this.#byOutcome.set(key, [...(this.#byOutcome.get(key) ?? []), response]);

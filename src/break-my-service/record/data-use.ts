@@ -53,9 +53,9 @@ export function affects(write: Use, other: Use, byRow = true): boolean {
   return !(byRow && subjects.length === 1 && isDisjoint(other.command, write.command));
 }
 
+export const affectsAny = (from: DataUse, to: DataUse, byRow = true): boolean =>
+  from.writes.some((write) => to.commands.some((other) => affects(write, other, byRow)));
+
 /** If only one of two requests affects the other, they nearly always behave as if that one had come first or last. */
-export function conflict(a: DataUse, b: DataUse, byRow = true): boolean {
-  const reaches = (from: DataUse, to: DataUse): boolean =>
-    from.writes.some((write) => to.commands.some((other) => affects(write, other, byRow)));
-  return reaches(a, b) && reaches(b, a);
-}
+export const conflict = (a: DataUse, b: DataUse, byRow = true): boolean =>
+  affectsAny(a, b, byRow) && affectsAny(b, a, byRow);

@@ -6,19 +6,13 @@ import type { Draft } from '../setup/recording/draft.ts';
 import { guest, type RecordedStep } from '../setup/recording/recorded-step.ts';
 import { alignedWith, sentBy } from '../setup/recording/variants.ts';
 import type { Capture } from './capture.ts';
-import { conflict, type DataUse, labelsOf } from './data-use.ts';
+import { conflict, type DataUse } from './data-use.ts';
+import { type Operation, operationsOf } from './operations.ts';
 import type { Effect, Setup, Trials } from './trials.ts';
 
 /** The most successes after which a request is still expected to reach a limit. */
 const maxRepeats = 10;
 const raceFaults: AppFaultKind[] = ['pause', 'skip-time'];
-
-/** The requests to one endpoint that make the same writes. */
-interface Operation {
-  readonly name: string;
-  /** The first request of each user, in order. */
-  readonly requests: readonly RecordedStep[];
-}
 
 interface Tried extends Operation {
   readonly request: RecordedStep;
@@ -32,32 +26,6 @@ export interface Generator {
   readonly draft: Draft;
   readonly language: Language;
   progress(message: Text): void;
-}
-
-/** A refused request counts only if its endpoint never succeeded. After fewer steps, it may succeed. */
-function operationsOf(capture: Capture): Operation[] {
-  const byEndpoint = Map.groupBy(capture.recording.steps, ({ endpoint }) => endpoint);
-  return [...byEndpoint].flatMap(([endpoint, steps]) => {
-    const labels = (step: RecordedStep): string[] => labelsOf(capture.useOf(step));
-    const successes = steps.filter(({ exchange }) => exchange.succeeded());
-    const writers = successes.filter((step) => labels(step).length > 0);
-    const refused = successes.length > 0 || /^(GET|HEAD) /.test(endpoint) ? [] : steps;
-    // A request that makes some of another's writes is the same operation.
-    const widest = (step: RecordedStep): string[] =>
-      writers
-        .map(labels)
-        .filter((all) => labels(step).every((one) => all.includes(one)))
-        .sort((a, b) => b.length - a.length)[0] ?? [];
-    const groups = [...Map.groupBy([...writers, ...refused], (step) => String(widest(step).toSorted())).values()];
-    return groups.map((same, i) => {
-      const ranked = same.toSorted((a, b) => labels(b).length - labels(a).length);
-      const requests = ranked.filter((step) => step === ranked.find(({ user }) => user === step.user));
-      const special = labels(ranked[0] as RecordedStep).find(
-        (label) => !labels(groups[0]?.[0] as RecordedStep).includes(label),
-      );
-      return { name: i > 0 && special ? `${endpoint} (${special})` : endpoint, requests };
-    });
-  });
 }
 
 /** Adds the scenarios to the draft: first the races, and then each request alone under the other faults. */
@@ -80,8 +48,9 @@ export async function generate(generator: Generator): Promise<Omit<RecordingResu
       });
       continue;
     }
-    tried.push({ ...operation, request, before: setup.before, use: setup.uses[0] as DataUse });
-    await raceWithCopies(generator, tried.at(-1) as Tried);
+    const one = { ...operation, request, before: setup.before, use: setup.uses[0] as DataUse };
+    if (!operation.isPartial) tried.push(one);
+    await raceWithCopies(generator, one);
   }
   const notes: Text[] = [];
   const pairs = tried.flatMap((a, i) => tried.slice(i + 1).map((b) => [a, b] as const));
@@ -139,9 +108,6 @@ async function firstThatWorks<Option>(
   return results[0] as (typeof results)[number];
 }
 
-const isConflict = (setup: Setup): boolean =>
-  !setup.why && conflict(setup.uses[0] as DataUse, setup.uses[1] as DataUse);
-
 /** Races a request's first and last success with a copy, and with another user's request for the same data. */
 async function raceWithCopies(
   { capture, trials, draft, language }: Generator,
@@ -169,7 +135,7 @@ async function raceWithCopies(
     const setup = await (theirs.includes(peer)
       ? trials.setUp(together)
       : trials.each([...before, ...capture.recording.loginOf(peer.user)], together));
-    if (setup.why || !isConflict(setup)) continue;
+    if (setup.why || !setup.isConflict) continue;
     const exhausting = [...setup.before, ...repeats];
     const isShared = repeats.length > 0 && !(await trials.each(exhausting, together)).why;
     return draft.add(
@@ -210,13 +176,13 @@ async function raceWithOther(
       pair,
     ]),
   );
-  let why: Text | undefined;
+  const reasons: (Text | undefined)[] = [];
   for (const together of distinct.values()) {
     const setup = await trials.setUp(together);
-    if (!setup.why && isConflict(setup)) return void draft.add(name, { before: setup.before, together }, raceFaults);
-    // Requests that succeed together without a conflict need no scenario.
-    if (!setup.why) return undefined;
-    why = setup.why;
+    if (!setup.why && setup.isConflict) return void draft.add(name, { before: setup.before, together }, raceFaults);
+    // One user's requests that use different rows need no scenario.
+    if (!setup.why && together[0]?.user === together[1]?.user) return undefined;
+    reasons.push(setup.why);
   }
-  return why;
+  return reasons.every(Boolean) ? reasons[0] : undefined;
 }

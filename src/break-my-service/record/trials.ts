@@ -11,15 +11,18 @@ import type { Draft } from '../setup/recording/draft.ts';
 import { inOrder, type Plan, type RecordedStep, sourcesOf } from '../setup/recording/recorded-step.ts';
 import type { Scenario } from '../setup/service-file/config.ts';
 import type { Capture } from './capture.ts';
-import { affects, type DataUse, dataUseOf, isInsert, labelsOf, type Use } from './data-use.ts';
+import { affects, affectsAny, type DataUse, dataUseOf, isInsert, labelsOf, type Use } from './data-use.ts';
 
 /** What a request did in a trial, or why it had no effect. */
-export type Effect =
-  | { readonly use: DataUse; readonly why?: undefined }
-  | { readonly why: Text; readonly use?: undefined };
+export type Effect = { readonly use?: DataUse; readonly why?: Text };
 /** The steps after which each of some requests has an effect if it comes first, or why none were found. */
 export type Setup =
-  | { readonly before: RecordedStep[]; readonly uses: DataUse[]; readonly why?: undefined }
+  | {
+      readonly before: RecordedStep[];
+      readonly uses: DataUse[];
+      readonly isConflict: boolean;
+      readonly why?: undefined;
+    }
   | { readonly why: Text };
 
 /** The name under which a plan runs. No file has it, because a search never sees it. */
@@ -84,8 +87,8 @@ export class Trials {
             describeResponse({ ...response, body: deployment.sandbox.credentials.text(response.body) }),
           );
           if ((response.status ?? 500) >= 400 || (!deployment.config.outcome && looksRefused(response)))
-            return { why: text(`it failed (${result})`, `它失败了（${result}）`) };
-          return use.writes.length > 0 ? { use } : { why: text('it changed no data', '它没有改动数据') };
+            return { use, why: text(`it failed (${result})`, `它失败了（${result}）`) };
+          return use.writes.length > 0 ? { use } : { use, why: text('it changed no data', '它没有改动数据') };
         },
       );
     } catch (error) {
@@ -122,12 +125,20 @@ export class Trials {
   /** Returns what each request does if it comes first after the given steps. */
   async each(before: RecordedStep[], requests: readonly RecordedStep[]): Promise<Setup> {
     const uses: DataUse[] = [];
-    for (const i of requests.keys()) {
-      const [effect] = await this.run({ before, together: requests }, [i + 1]);
-      if (!effect?.use) return { why: effect?.why ?? text('', '') };
-      uses.push(effect.use);
+    let isConflict = true;
+    for (const order of requests.length > 1
+      ? [
+          [1, 2],
+          [2, 1],
+        ]
+      : [[1]]) {
+      const [first, second] = await this.run({ before, together: requests }, order);
+      if (!first?.use || first.why) return { why: first?.why ?? text('', '') };
+      uses.push(first.use);
+      // Rows can be compared only within one run, because their IDs may be random.
+      isConflict &&= second?.use !== undefined && (second.why !== undefined || affectsAny(first.use, second.use));
     }
-    return { before, uses };
+    return { before, uses, isConflict };
   }
 
   /** Returns the fewest steps after which the requests make the writes that they made in the recording. */

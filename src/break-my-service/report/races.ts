@@ -28,6 +28,10 @@ export interface Race {
   readonly trial: LockTrial | undefined;
 }
 
+/** By default, each statement on Postgres sees the latest commits. */
+const hasSnapshot = ({ command: { connection, isolation = '' } }: RecordedStep): boolean =>
+  connection.kind !== 'postgres' || /repeatable|serializable/i.test(isolation);
+
 const atSameOccurrence = alikeIn(({ after }) => after?.occurrence);
 
 /** Comparing a step with the whole run is slow, so this many executions at each end of a loop stand for the others. */
@@ -109,7 +113,8 @@ function raceAt(window: RaceWindow, steps: readonly RecordedStep[], writes: Writ
   return {
     check,
     missed,
-    snapshot: check !== read && missed && writes.visibleAt(missed) < sentAt(check) ? read : undefined,
+    snapshot:
+      check !== read && hasSnapshot(read) && missed && writes.visibleAt(missed) < sentAt(check) ? read : undefined,
     dependent,
     isGuarded: passed !== undefined && dependent !== undefined && !counterpart(dependent, passed),
     damage,

@@ -219,7 +219,7 @@ export class ScenarioRunner implements SerialRunner {
     const key = JSON.stringify([planned, this.behavior.checksProposals]);
     const known = this.#passed.get(key);
     if (known) return known;
-    const missing = kinds.length > 0 ? (this.#serialOrders?.missing ?? []) : [];
+    const missing = kinds.length > 0 ? (this.#serialOrders?.missingFor(planned) ?? []) : [];
     if (missing.length > 0) await this.recover();
     for (const one of missing)
       this.#serialOrders?.learn(await this.#execute({ ...planned, oneInstance: undefined, ...one, faults: [] }, {}));

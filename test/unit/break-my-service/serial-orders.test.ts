@@ -43,6 +43,11 @@ describe('the serial orders as an oracle', () => {
     assert.equal(differs(outcome([ok(1), [1, 'idle']], ['1', '9', 'new', '1']), sales), undefined);
   });
 
+  it('lets two requests write a value that the second would find already set', () => {
+    const closed = ['1', '10', 'closed', '0'];
+    assert.equal(differs(outcome([ok(1), ok(2)], closed), [outcome([ok(1), [2, 'idle']], closed)]), undefined);
+  });
+
   it('lets a failed request take effect wholly or not at all, or leave a state of its own', () => {
     for (const stock of ['9', '8'])
       assert.equal(differs(outcome([ok(1), failed(1)], ['1', stock, 'new', '1']), sales), undefined);

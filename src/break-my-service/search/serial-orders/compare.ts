@@ -10,6 +10,7 @@ export interface Answer {
    * a page that shows a refusal does.
    */
   readonly result: 'success' | 'idle' | 'refusal' | 'error';
+  readonly status: number;
   readonly body: string;
 }
 
@@ -61,14 +62,24 @@ function hasSameSuccesses(actual: Outcome, serial: Outcome): boolean {
   });
 }
 
-/** Two copies of a request may both report that they have set a state. With an amount, one of them has been lost. */
+/**
+ * Two requests may both set a state that, one at a time, the second finds already set. With an amount, one of them has
+ * been lost. Different requests must get their serial responses, because each may believe that it has won.
+ */
 function isHarmlessRepeat({ answers, changes }: Outcome, serial: Outcome): boolean {
-  const [first] = answers;
+  const isRepeat = answers.every(({ request, body }) => request === answers[0]?.request && body === answers[0].body);
+  const isUsual = ({ request, status, body }: Answer): boolean =>
+    serial.answers.some(
+      (one) =>
+        one.result === 'idle' &&
+        one.status === status &&
+        one.request === request &&
+        (one.body === body || answers[0]?.request === answers[1]?.request),
+    );
   return (
-    answers.every(
-      ({ request, result, body }) => request === first?.request && result === 'success' && body === first.body,
-    ) &&
+    answers.every(({ result }) => result === 'success') &&
     serial.answers.length === answers.length &&
+    (isRepeat || answers.some(isUsual)) &&
     !changes.some(({ action, kind }) => action === 'UPDATE' && kind === 'amount')
   );
 }

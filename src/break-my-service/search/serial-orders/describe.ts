@@ -41,11 +41,11 @@ export function describeDifference(
   const [worst] = shown;
   const [own, other] = [actual, nearest].map((outcome, side) => {
     const [successes, sent] = [countOf(outcome, 'success') + countOf(outcome, 'idle'), outcome.answers.length];
-    const { en, 'zh-cn': zh } = worst ? clauseOf(subjectOf(worst), valuesOf(worst[side])) : text('', '');
-    return text(
-      `${successes} of ${sent} succeeded${en && `, and ${en}`}`,
-      `${sent} 个请求中有 ${successes} 个成功${zh && `，${zh}`}`,
-    );
+    const writers = countOf(outcome, 'success');
+    const { en, 'zh-cn': zh } = worst
+      ? clauseOf(subjectOf(worst), valuesOf(worst[side]))
+      : text(`${writers} wrote data`, `其中 ${writers} 个写入了数据`);
+    return text(`${successes} of ${sent} succeeded, and ${en}`, `${sent} 个请求中有 ${successes} 个成功，${zh}`);
   }) as [Text, Text];
   const subjects = shown.length > 0 ? shown.map(subjectOf) : actual.changes;
   const rank = Math.min(...subjects.map(rankOf));

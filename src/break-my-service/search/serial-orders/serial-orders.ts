@@ -71,12 +71,12 @@ export class SerialOrders implements SerialCheck {
   }
 
   /** The orders that must still run, each as often as it is listed. */
-  get missing(): Pick<AppCase, 'order' | 'oneInstance'>[] {
+  missingFor({ oneInstance }: AppCase): Pick<AppCase, 'order' | 'oneInstance'>[] {
     const { together } = this.#scenario;
     const keyOf = (order: readonly number[]): string => String(order.map((request) => firstEqual(together, request)));
     const distinct = Map.groupBy(ordersOf(together.map((_, i) => i + 1)), keyOf);
     return [...distinct].flatMap(([key, [order = []]]) =>
-      [false, ...(this.#doubts.has(true) && order.length > 1 ? [true] : [])].flatMap((isAlone) => {
+      [false, ...(oneInstance && order.length > 1 ? [true] : [])].flatMap((isAlone) => {
         const known = this.#samples.filter(
           (one) => one.isAlone === isAlone && keyOf(one.answers.map(({ request }) => request)) === key,
         );
@@ -133,7 +133,12 @@ export class SerialOrders implements SerialCheck {
   differenceOf(stage: AppStage, except: readonly string[]): Omit<Violation, 'invariant'> | undefined {
     const outcome = this.#outcomes.get(stage);
     if (!outcome || stage.injected.length === 0) return undefined;
-    const difference = differenceOf(outcome, this.#samples, (change) => !isListed(except, change), stage.isDisrupted);
+    // What the memory of one instance prevents, a race on that instance must not cause.
+    const isAlone =
+      new Set(stage.trace.attempts.map(({ gateway }) => gateway)).size === 1 &&
+      this.#samples.some((one) => one.isAlone);
+    const samples = this.#samples.filter((one) => !isAlone || one.isAlone || one.answers.length === 1);
+    const difference = differenceOf(outcome, samples, (change) => !isListed(except, change), stage.isDisrupted);
     return difference && describeDifference(outcome, difference, (value) => this.#sandbox.credentials.text(value));
   }
 
@@ -163,6 +168,7 @@ function answersIn(stage: AppStage, { together }: Scenario): Answer[] {
       return {
         request: firstEqual(together, request),
         result: isSuccess ? (writers.has(request) ? 'success' : 'idle') : isRefusal ? 'refusal' : 'error',
+        status,
         body,
       };
     });

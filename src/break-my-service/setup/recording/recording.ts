@@ -141,7 +141,10 @@ export class Recording {
     const known = this.#links.find((one) => one.source === source && one.selector === selector);
     if (known) return known;
     const label =
-      [name, field.name].find((one) => !/^(data|result|ids?|)$/i.test(one)) ?? (isSession(field) ? 'token' : 'id');
+      field.place === 'path' && /^(data|ids?|)$/i.test(name)
+        ? `${field.name.replace(/s$/, '')}Id`
+        : ([name, field.name].find((one) => !/^(data|result|ids?|)$/i.test(one)) ??
+          (isSession(field) ? 'token' : 'id'));
     const base = `${source.user}_${label.replace(/\W+/g, '_')}`;
     let variable = base;
     for (let n = 2; this.#links.some((one) => one.variable === variable); n++) variable = `${base}${n}`;

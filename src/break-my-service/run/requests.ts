@@ -10,7 +10,7 @@ import { withOutcome } from '../deploy/traffic/outcome.ts';
 import { describeResponse, type HttpResponse } from '../deploy/traffic/response.ts';
 import type { HttpRequest } from '../setup/service-file/config.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import type { Activity, Attempt } from './execution.ts';
+import type { Activity, Attempt, Execution } from './execution.ts';
 import { IdleTime } from './idle-time.ts';
 import { activityOf } from './record/steps.ts';
 import type { RunVariables } from './setup.ts';
@@ -25,6 +25,8 @@ const timing = {
   poll: 5,
   /** A request that is silent after a Redis or ZooKeeper command is probably waiting for a lock. */
   silentAfterKey: 250,
+  /** A request that fails sooner has not waited for its driver's timeout. */
+  leastTimeout: 100,
   /** Any other silence is more likely to be slow code. */
   silent: 1000,
   /** How long a process gets to exit or to answer a readiness request after it has lost a connection. */
@@ -124,9 +126,19 @@ export class Requests {
     await stage.supervise();
     if (hasFailedCommand) await stage.expireLeases();
     if (status !== undefined && (status < 500 || mayRefuse?.includes(status))) return;
-    if (!stage.isDisrupted && !this.stuck.has(instance)) this.#warn(attempt, response);
+    if (!stage.isDisrupted && !this.stuck.has(instance) && !this.#wasHeldUp(attempt)) this.#warn(attempt, response);
     if (retry && stage.trace.attempts.filter((one) => one.request === request).length < maxAttempts)
       this.start(request);
+  }
+
+  /** Replies arrive in order, so a paused Redis command can make every request on its connection time out. */
+  #wasHeldUp(attempt: Attempt): boolean {
+    const { trace, injected } = this.#stage;
+    const isKey = ({ command }: Execution): boolean => command.key !== undefined;
+    const held = injected.find(({ step }) => isKey(step) && step.attempt?.resumed)?.step.attempt;
+    const hasReply = trace.steps.some((step) => step.attempt === attempt && isKey(step) && step.reply);
+    const hasWaited = trace.now() - attempt.invoke.time > timing.leastTimeout * 1e6;
+    return hasWaited && (held === attempt || (held?.gateway === attempt.gateway && !hasReply));
   }
 
   /** Reports a request that failed although none of its commands did by injection. */

@@ -120,6 +120,11 @@ describe('what else happens during a request', function () {
     );
   });
 
+  it('does not blame a request that timed out behind the paused reply on a shared connection', () => {
+    const scenario = { route: 'cached', query: 'SELECT * FROM line OFFSET 2', faults: ['pause'] };
+    return search({ ...bugs.impatient, ...scenario }, 'none', assertPassed);
+  });
+
   it('lets the lease of a command that timed out in a pause end before the final steps', () => {
     const scenario = { route: 'nested', query: 'SELECT * FROM line OFFSET 9', faults: ['restart-peer'] };
     const env = { ...bugs.impatient.env, LEASE: 30_000 };

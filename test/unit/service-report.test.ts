@@ -30,6 +30,17 @@ describe('the report on a service', () => {
     );
   });
 
+  it('merges the races of two requests at one line only if both have a raced check', () => {
+    const race = (request, role) => {
+      const { search } = found('values', 1);
+      const finding = { statements: [{ op: 1, role, request, text: 'GET user' }] };
+      const verdict = { ...search.verdict, guilty: 1, finding };
+      return scenario(request, result({ ...search, faults: [{ kind: 'pause' }], verdict }));
+    };
+    const count = (role) => serviceReportOf([race('a', role), race('b', role)]).findings.length;
+    assert.deepEqual([count('missed'), count('fault')], [1, 2]);
+  });
+
   it('passes an endpoint only if each of its operations has scenarios, and all have passed', () => {
     const passed = result({ found: false });
     const scenarios = [scenario('a', passed), scenario('b1', passed), scenario('b2'), scenario('c', passed)];

@@ -52,7 +52,7 @@ export function reportTotals({ findings, endpoints }: ServiceReport): Text {
 
 /**
  * Findings have one cause if they blame the same source line or, without lines, the same statement of a request. A race
- * and a failed command need different fixes.
+ * and a failed command need different fixes. Without a raced check, the line may only be a helper that both requests call.
  */
 export function causeOf({ scenario, search }: AppSearchResult): string | undefined {
   if (!search.found) return undefined;
@@ -63,7 +63,8 @@ export function causeOf({ scenario, search }: AppSearchResult): string | undefin
   const request = blamed?.request?.replace(/^\S+: | \(\d+\)$/g, '');
   const shape = blamed && `${request} ${blamed.text.replace(/'[^']*'|\d+/g, '?')}`;
   const isRace = search.faults?.every(({ kind }) => isPause(kind as AppFaultKind));
-  return `${isRace} ${line ? `${line.file}:${line.line}` : (shape ?? scenario)}`;
+  const caller = isRace && !finding?.statements?.some(({ role }) => role === 'missed') ? request : '';
+  return `${isRace} ${line ? `${line.file}:${line.line} ${caller}` : (shape ?? scenario)}`;
 }
 
 /** A proposal that is not about the serial orders concerns a stock, a balance or a charge. */

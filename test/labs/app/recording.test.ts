@@ -95,7 +95,7 @@ describe('dlab record', function () {
     assert.doesNotMatch(faultOf('POST /gifts by two users'), /needs two instances/);
     const { users, scenarios } = file();
     assert.deepEqual(scenarios['POST /coupons twice at its limit'].before, ['ann: POST /coupons (2 times)']);
-    assert.deepEqual(users.ann.headers, { authorization: `Bearer ${variable('ann_token')}` });
+    assert.deepEqual(users.ann.headers, { Authorization: `Bearer ${variable('ann_token')}` });
     assert.equal(users.ann.steps['POST /orders/*/pay'].send, `POST /orders/${variable('ann_orderId')}/pay`);
     for (const written of [read('app.json'), read('report.html'), JSON.stringify(lines)])
       assert.doesNotMatch(written, /Pa55word/);

@@ -51,6 +51,14 @@ describe('a recording', () => {
     });
   });
 
+  it('does not take a repeated ID for an issued one', () => {
+    const { logIn } = shop();
+    const [ann, bob] = [logIn('ann'), logIn('bob')];
+    ann('POST /coupons/2/claim', undefined, {}, { inserted: ['coupon_history'] });
+    ann('POST /orders', { couponId: 2 }, { couponId: 2 }, { inserted: ['orders'], used: ['coupon_history'] });
+    assert.deepEqual(bob('POST /orders', { couponId: 2 }).step.json, { couponId: 2 });
+  });
+
   it('gives a cookie to the user who last logged in with it, and finds a token in a page', () => {
     const { add, recording } = shop();
     add({ send: 'GET /login' }, `<input name="_csrf" value="${tokenOf('c')}">`, {

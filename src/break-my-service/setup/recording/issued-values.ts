@@ -3,7 +3,7 @@ import { isCredential } from '../../../common/redaction/http-credentials.ts';
 import { isDistinctive } from '../../../common/redaction/known-passwords.ts';
 import { LongInteger, parseExact } from '../service-file/exact-json.ts';
 import type { Exchange, RecordedStep } from './recorded-step.ts';
-import { type Field, isIdField } from './request-values.ts';
+import { type Field, fieldsOf, isIdField } from './request-values.ts';
 
 export interface Source {
   readonly step: RecordedStep;
@@ -128,6 +128,10 @@ export class IssuedValues {
       const related = wordsIn(`${endpoint} ${source.selector}`);
       const affinity = words.filter((word) => related.includes(word)).length;
       if (tables.length === 0 || isOther || (affinity === 0 && own.length > 0)) return [];
+      // A new order repeats the ID of its coupon, but has not issued it.
+      const isEcho =
+        own.length > 0 && fieldsOf(exchange.request).some((one) => one.name === name && one.value === value);
+      if (isEcho) return [];
       const hasAdded = tables.some((table) => exchange.inserted.includes(table));
       const label =
         own.length > 0 && place !== 'path' ? name : `${/([^_.]+?)(?:(?<!s)s)?$/.exec(tables[0] ?? '')?.[1]}Id`;

@@ -55,8 +55,8 @@ export class Trials {
   readonly #draft: Draft;
   /** Whether a user's request has shown if B accepts a login on A. */
   #knowsSessions = false;
-  /** The positions of the requests that need more than the sources of their values. */
-  readonly #needsData = new Set<number>();
+  /** For the position of each request that was tried alone, whether it needs more than the sources of its values. */
+  readonly #needsData = new Map<number, boolean>();
   /** The steps whose result the servers have a snapshot of. */
   #saved: { key: string; mode: RunMode } | undefined;
 
@@ -157,21 +157,22 @@ export class Trials {
     const [only] = requests.length === 1 ? requests : [];
     const slice = (reach: Reach | undefined, raced = requests): RecordedStep[] => this.#slice(requests, reach, raced);
     const { none, added, own } = reaches;
-    const first = requests.some(({ position }) => this.#needsData.has(position)) ? [] : [slice(none)];
+    const needs = requests.map(({ position }) => this.#needsData.get(position));
+    const first = needs.includes(true) ? [] : [slice(none)];
     // One request of a pair may work on what an earlier copy of the other has added.
-    const slices = only
-      ? [...Object.values(reaches), undefined].map((reach) => slice(reach))
-      : [...first, slice(added), slice(added, []), slice(own)];
+    const more = needs.every((need) => need === false) ? [] : [slice(added), slice(added, []), slice(own)];
+    const slices = only ? [...Object.values(reaches), undefined].map((reach) => slice(reach)) : [...first, ...more];
     const distinct = new Map(slices.map((steps) => [String(steps.map(({ position }) => position)), steps]));
     const results: Setup[] = [];
     for (const steps of distinct.values()) {
       const setup = await this.each(steps, requests);
+      if (only) this.#needsData.set(only.position, results.length > 0);
       const made = setup.why ? [] : setup.uses.flatMap(labelsOf);
       if (!setup.why && (!only || labelsOf(this.#capture.useOf(only)).every((label) => made.includes(label))))
         return setup;
-      if (only) this.#needsData.add(only.position);
       results.push(setup);
     }
+    if (only) this.#needsData.set(only.position, true);
     return results.find(({ why }) => !why) ?? (results.at(-1) as Setup);
   }
 

@@ -11,6 +11,10 @@ export const withoutUnusedPackages: Plugin = {
   name: 'without-unused-packages',
   setup(build) {
     build.onResolve({ filter: /\.node$|^(undici|pac-proxy-agent)$/ }, ({ path }) => ({ path, namespace: 'left-out' }));
+    // The mail sink has its own key, and a package with smtp-server's sample key fails the scan for secrets.
+    build.onLoad({ filter: /[\\/]smtp-server[\\/].*tls-options\.js$/ }, async ({ path }) => ({
+      contents: (await readFile(path, 'utf8')).replace(/key: '-----BEGIN.*END CERTIFICATE-----',/s, ''),
+    }));
     build.onLoad({ filter: /.*/, namespace: 'left-out' }, ({ path }) => ({
       contents: path.endsWith('.node') ? "throw new Error('not in the bundle');" : 'module.exports = {};',
     }));

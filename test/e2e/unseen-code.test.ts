@@ -73,7 +73,7 @@ describe('practice on unseen code in VS Code', function () {
     await window.screenshot('review-failure');
     await window.openView();
     await window.treeRow(/Code reviews\s*1\/\d+ right/).waitFor();
-    await window.treeRow('Start here').waitFor();
+    await window.scrollUpTo(window.treeRow('Start here'));
   });
 
   itInFullSuite('returns to the review after a reload, and ends the round with its score', async () => {
@@ -152,7 +152,7 @@ describe('practice on unseen code in VS Code', function () {
     await window.reload();
     await (await panel.button('Check my fix')).waitFor();
     await window.openView();
-    await window.treeRow(new RegExp(`Continue\\s*${incident.title.en}`)).waitFor();
+    await window.scrollUpTo(window.treeRow(new RegExp(`Continue\\s*${incident.title.en}`)));
     await window.screenshot('incident-reloaded');
   });
 

@@ -388,6 +388,15 @@ export class Window {
     await this.page.mouse.wheel(0, below > 0 ? below : -above);
   }
 
+  /** Scrolls the Home view up until it has a row, because VS Code renders only the rows near the visible ones. */
+  async scrollUpTo(row: Locator): Promise<void> {
+    const scroll = async (): Promise<void> => {
+      await this.page.locator('.part.sidebar [role=tree]').first().hover();
+      await this.page.mouse.wheel(0, -1000);
+    };
+    await this.insist(scroll, row, 1_000);
+  }
+
   /** Expands a tree row without running its command. */
   async expand(row: Locator): Promise<void> {
     const expanded = row.and(this.page.locator('[aria-expanded=true]'));

@@ -3,7 +3,7 @@ import type { AppFaultKind } from '../../common/protocol/app/cases.ts';
 import type { RecordingResult } from '../../common/protocol/app/recording.ts';
 import { type Language, type Text, text } from '../../common/text/text.ts';
 import type { Draft } from '../setup/recording/draft.ts';
-import { guest, type RecordedStep } from '../setup/recording/recorded-step.ts';
+import { guest, inOrder, type RecordedStep, sourcesOf } from '../setup/recording/recorded-step.ts';
 import { alignedWith, sentBy } from '../setup/recording/variants.ts';
 import type { Capture } from './capture.ts';
 import { conflict, type DataUse } from './data-use.ts';
@@ -132,9 +132,11 @@ async function raceWithCopies(
     const together = [request, peer];
     // Another user's own request is tried only if it may concern the same rows.
     if (theirs.includes(peer) && !conflict(capture.useOf(request), capture.useOf(peer))) continue;
+    // The copy may need more than a login, such as the page with its user's CSRF token.
+    const needed = inOrder([...capture.recording.loginOf(peer.user), ...sourcesOf([peer])]);
     const setup = await (theirs.includes(peer)
       ? trials.setUp(together)
-      : trials.each([...before, ...capture.recording.loginOf(peer.user)], together));
+      : trials.each([...new Set([...before, ...needed])], together));
     if (setup.why || !setup.isConflict) continue;
     const exhausting = [...setup.before, ...repeats];
     const isShared = repeats.length > 0 && !(await trials.each(exhausting, together)).why;

@@ -129,7 +129,7 @@ describe('dlab record', function () {
       assert.equal((await dlab('record', '--no-search', ...client('gifts'))).code, 0);
       const { code, lines } = await dlab('break', '--json', '--scenario', 'POST /gifts by two users');
       assert.deepEqual([code, lines[0].found], [1, true]);
-      assert.deepEqual(file().users.ann.headers, { cookie: `sid=${variable('ann_sid')}` });
+      assert.deepEqual(file().users.ann.headers, { Cookie: `sid=${variable('ann_sid')}` });
     },
   );
 
@@ -138,7 +138,7 @@ describe('dlab record', function () {
     const empty = await dlab('break');
     assert.deepEqual([empty.code, /has no scenarios.*\n.*dlab record/.test(empty.err)], [2, true]);
     await dlab('record', '--no-search', ...client('coupons'));
-    await edit(['scenarios', 'POST /coupons twice', 'responses'], { mine: 'at most one 200' });
+    await edit(['scenarios', 'POST /coupons twice', 'responses'], { mine: 'no 5xx' });
     await edit(['users', 'ann', 'headers', 'X-Mine'], 'kept');
     await folder.write('app.json', read('app.json').replace('"users"', '// A comment.\n  "users"'));
     const edited = file();
@@ -148,7 +148,7 @@ describe('dlab record', function () {
       [],
     );
     const { users, scenarios } = file();
-    assert.deepEqual(Object.keys(users), Object.keys(edited.users));
+    assert.deepEqual(Object.keys(users), [...Object.keys(edited.users), 'bob']);
     assert.deepEqual({ ...users.ann, steps: {} }, { ...edited.users.ann, steps: {} });
     assert.deepEqual({ ...scenarios, ...edited.scenarios }, scenarios);
     assert.match(read('app.json'), /A comment/);
